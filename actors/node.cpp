@@ -314,8 +314,10 @@ void node::ask(command_request r, response_handler on_answer) {
   d->trace = r.trace;
   d->principal = std::move(r.principal);
   if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(context, shared_->settings.place);
-  if (creates && context.key_of) try {
-      d->to.key = process::run_step({command_name(d->payload), context.name, 0, d->identity()}, [&] { return context.key_of(d->payload); });
+  if (context.key_of) try {
+      const process::step_label step{command_name(d->payload), context.name, 0, d->identity()};
+      if (creates) d->to.key = process::run_step(step, [&] { return context.key_of(d->payload); });
+      if (!creates) d->to = storage::read_address(*given_.store->read(), context, *r.id, shared_->types);
     } catch (const std::exception& e) {
       telemetry::log(telemetry::level::error, "the key of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
       d->acknowledged = true;
@@ -677,9 +679,9 @@ void node::remove_dead_letter(std::uint64_t id, const storage::dead_letter& lett
   const auto r = std::make_shared<storage::journal_record>();
   r->at = given_.time->wall();
   r->subject = letter.message.to;
-  // As in the dispatcher's records, a call belongs to no partition. It keeps its original id.
+  // As in the dispatcher's records, a call or a sweep belongs to no partition. A call keeps its original id.
   const bool is_call = letter.message.ref.where.partition == storage::call_partition;
-  r->partition = is_call ? 0 : letter.message.ref.where.partition;
+  r->partition = is_call || letter.message.sweep_cursor ? 0 : letter.message.ref.where.partition;
   copy_origin(*r, letter.message);
   r->principal = principal(principal_kind::node_operator);  // the message keeps its own
   r->dead_letters_removed.push_back(id);

@@ -6,6 +6,7 @@
 
 #include "core/virtual_view.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/tables/layout.hpp"
 #include "storage/tables/queries.hpp"
 
 namespace crema::actors {
@@ -21,6 +22,13 @@ std::optional<stored_row> stored_queries::get(collection_ref from, std::uint64_t
 }
 
 result<page> stored_queries::list(collection_ref from, const page_request& request) const {
+  if (!request.key.empty())
+    return query([&](const auto& now) {
+      page found;
+      const auto key = storage::unique_key(resource_of(system_, from).id.id, request.key);
+      if (const auto id = storage::read_number(now, storage::table::index, key)) found.end = {{*id}};
+      return found;
+    });
   if (const auto view = virtual_view::of(system_, from)) return view->select(list(view->source(), view->in_source(request)));
   return query([&](const auto& now) -> result<page> {
     if (auto why = derived_.refusal(now, resource_of(system_, from).id)) return std::move(*why);

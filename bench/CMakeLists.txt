@@ -22,7 +22,10 @@ crema_add_program(warehouse SOURCES warehouse.cpp)
 set_target_properties(warehouse PROPERTIES EXCLUDE_FROM_ALL ON RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 target_link_libraries(warehouse PRIVATE crema_flags)
 
-add_custom_target(bench DEPENDS warehouse bare_server many_customers commit_cost backup_day bulk_load crema_profiled)
+crema_bench(embedded behaviors)
+crema_link_node(embedded MODULES ${modules_of_crema})
+
+add_custom_target(bench DEPENDS embedded warehouse bare_server many_customers commit_cost backup_day bulk_load crema_profiled)
 
 # Micro-benchmarks: `ninja bench`, then build/release/bench/micro. Requires Google Benchmark.
 find_package(benchmark QUIET)

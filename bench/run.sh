@@ -17,5 +17,5 @@ fi
 export PYTHONPATH="$source_dir/bench:$source_dir/tests/support" PYTHONDONTWRITEBYTECODE=1
 [[ ${1:-} == draw ]] && exec /usr/bin/python3 -m suite.charts "${@:2}"
 
-[[ -n ${CREMA_BIN:-} ]] || "$source_dir/tools/build.sh" release installable cafe subscriptions subscriptions_v1 warehouse bare_server many_customers commit_cost bulk_load backup_day crema_profiled >&2
+[[ -n ${CREMA_BIN:-} ]] || "$source_dir/tools/build.sh" release installable cafe subscriptions subscriptions_v1 warehouse embedded bare_server many_customers commit_cost bulk_load backup_day crema_profiled >&2
 exec /usr/bin/python3 -m suite "$@"

@@ -8,6 +8,7 @@
 #include <span>
 #include <type_traits>
 
+#include <crema/money.hpp>
 #include "base/text/text.hpp"
 
 namespace crema {
@@ -304,6 +305,7 @@ void require_encodable(const value& v) {
 
 // Here, because the encoder compares each nested value with its default.
 [[gnu::noinline]] bool operator==(const nested& a, const nested& b) {
+  if (a.field->is_money && b.field->is_money) return *static_cast<const money*>(a.object) == *static_cast<const money*>(b.object);
   const auto size = a.size();
   if (size != b.size()) return false;
   for (std::size_t i = 0; i < size; ++i)

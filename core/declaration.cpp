@@ -168,6 +168,14 @@ bool context_declaration::creates_child(const record_type& command) const noexce
   return parent && std::ranges::count(placed_commands, &command) > 0;
 }
 
+bool context_declaration::allocates_numbers() const noexcept {
+  return !key_of && (parent || (resource && std::ranges::count(resource->verbs, verb::create, &verb_declaration::on) > 0));
+}
+
+const rejection_handler* context_declaration::rejection_handler_of(const record_type& command) const noexcept {
+  return find_by<&rejection_handler::type>(rejections, &command);
+}
+
 bool context_declaration::is_used(const system_settings& settings) const {
   const auto& test = service ? service->is_used : used_when;
   return !test || test(settings);
@@ -285,7 +293,7 @@ std::vector<const text_format*> system_declaration::used_formats() const {
 bool system_declaration::receives_cross_shard(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
   const auto is_own = [&](const record_type* command) { return receiver.handler_of(*command) != nullptr; };
-  return receiver.microservice.count > 1 ||
+  return receiver.microservice.count > 1 || !receiver.rejections.empty() ||
          std::ranges::any_of(contexts, [&](const auto& asker) { return std::ranges::any_of(asker.asks, is_own); }) ||
          std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
          std::ranges::any_of(schedules, [&](const auto& s) { return receiver.handler_of(*s.command) && (s.to != 0 || is_keyed); }) ||

@@ -42,21 +42,21 @@ scalar sample_of(const field_spec& f, bool other) {
   return std::int64_t{other ? 2 : 1};
 }
 
-// A list gets `items` equal items, or as many as it must have. All money is in one currency, so that an evolve can add it up.
-void set_sample(const field_spec& f, void* object, bool other, std::size_t items) {
+// A list gets one item, or as many as it must have. All money is in one currency.
+void set_sample(const field_spec& f, void* object, bool other) {
   if (!f.has_parts()) return f.set(object, sample_of(f, other));
   void* const parts = f.reset(object);
   if (f.kind == field_kind::record)
-    for (const auto& part : f.parts) set_sample(part, parts, other && part.format != &text_format::currency, items);
-  for (std::size_t i = 0; f.kind == field_kind::list && i < std::max(items, f.min_items); ++i)
-    set_sample(f.parts.front(), f.append(parts), other, items);
+    for (const auto& part : f.parts) set_sample(part, parts, other && part.format != &text_format::currency);
+  for (std::size_t i = 0; f.kind == field_kind::list && i < std::max<std::size_t>(1, f.min_items); ++i)
+    set_sample(f.parts.front(), f.append(parts), other);
 }
 
-// An evolve may rely on list items that its decision saw, so no list is empty. A state's lists have an item at every sample index.
-object_ptr with_samples_in_lists(const record_type& type, std::size_t items) {
+// No list is empty, since an author's function may rely on its first item.
+object_ptr with_samples_in_lists(const record_type& type) {
   auto object = type.make();
   for (const auto& f : type.fields)
-    if (f.has_parts()) set_sample(f, object.get(), false, items);
+    if (f.has_parts()) set_sample(f, object.get(), false);
   return object;
 }
 
@@ -65,7 +65,7 @@ std::vector<value> samples_varying(const record_type& type, const field_spec& va
   std::vector<value> all;
   for (const bool other : {false, true}) {
     auto object = type.make();
-    for (const auto& f : type.fields) set_sample(f, object.get(), other && &f == &varied, 1);
+    for (const auto& f : type.fields) set_sample(f, object.get(), other && &f == &varied);
     all.emplace_back(type, std::move(object));
   }
   if (varied.kind == field_kind::text && varied.format == nullptr)  // a key may ignore the case, or the end
@@ -220,10 +220,7 @@ class declaration_check {
     for (const auto& v : c.resource->verbs) check_verb(c, v);
     check_addressing(c);
     if (c.time_zone_field) check_time_zone(c, *c.time_zone_field);
-    for (const auto& h : c.events) check_evolve(c, h);
-    for (const auto& [event, field] : c.ignored_fields)
-      if (c.evolver_of(*event) == nullptr)
-        report("'" + c.name + "' has '" + std::string(event->name) + "' in ignores, but does not record it");
+    for (const auto& h : c.rejections) check_rejection_handler(c, h);
     if (c.parent) check_child(c);
     for (const auto* const command : c.asks) require_address(*command, "which '" + c.name + "' asks for");
   }
@@ -277,7 +274,6 @@ class declaration_check {
       report("'" + c.name + "' offers '" + command + "' but does not handle it");
     else if (v.on == verb::create)
       require_address(*v.command, "which on_create sends");
-    if (c.key_of && v.on != verb::create) report("'" + c.name + "' is found by a key, so it cannot offer '" + command + "' under a number");
     if (v.on == verb::action) return check_action(r, v);
     if (std::ranges::count_if(r.verbs, [&](const auto& other) { return other.on == v.on && other.status == v.status; }) > 1)
       report("'" + r.collection + "' has " + builder_method_of(v) + " twice; keep one");
@@ -419,29 +415,13 @@ class declaration_check {
     }
   }
 
-  // A state field must depend on the event field of the same name. Otherwise a field that was added to both, but not to evolve, would be
-  // lost silently.
-  void check_evolve(const context_declaration& c, const event_handler& h) {
-    const auto is_lost = [&](const field_spec& kept, const field_spec& told, bool is_new) {
-      object_ptr events[2], states[2];
-      for (const std::size_t i : {0U, 1U}) {
-        events[i] = with_samples_in_lists(*h.type, 1);
-        states[i] = is_new ? c.state->make() : with_samples_in_lists(*c.state, 3);
-        set_sample(told, events[i].get(), i == 1, 1);
-        try {
-          h.evolve(states[i].get(), events[i].get());
-        } catch (const std::exception&) { return false; }  // no decision produces such an event, so it proves nothing
-      }
-      return told.get(events[0].get()) != told.get(events[1].get()) && kept.get(states[0].get()) == kept.get(states[1].get());
-    };
-    for (std::size_t at = 0; const auto& told : h.type->fields) {
-      if (std::ranges::count(c.ignored_fields, std::pair(h.type, at++)) > 0) continue;
-      const auto kept = std::ranges::find(c.state->fields, told.name, &field_spec::name);
-      if (kept != c.state->fields.end() && is_lost(*kept, told, false) && is_lost(*kept, told, true))
-        report("the evolve of '" + c.name + "' loses '" + std::string(told.name) + "' of '" + std::string(h.type->name) +
-               "', although the state has a field of that name; if that is intended, add .ignores<EVENT>(&EVENT::MEMBER) to the context, "
-               "and otherwise use the field in evolve");
-    }
+  void check_rejection_handler(const context_declaration& c, const rejection_handler& h) {
+    const auto it = "'" + c.name + "' has on_rejected for '" + std::string(h.type->name) + "'";
+    const auto tells_it = [&](const auto& reaction) { return reaction.command == h.type && c.evolver_of(*reaction.event) != nullptr; };
+    if (std::ranges::none_of(system_.policies, tells_it) && std::ranges::none_of(system_.sweeps, tells_it))
+      report(it + ", but no policy on its events tells that");
+    if (c.rejection_handler_of(*h.type) != &h) report(it + " twice; keep one");
+    if (c.handler_of(*h.answer) == nullptr) report(it + ", but does not handle its answer '" + std::string(h.answer->name) + "'");
   }
 
   void check_services() {
@@ -478,7 +458,7 @@ class declaration_check {
     if (s.arguments.size() != finder->fields.size())
       return report(it + "needs " + std::to_string(finder->fields.size()) + " arguments for '" + s.finder + "'");
     if (!names_only_fields(*finder, *r.row)) return;
-    const auto sample = with_samples_in_lists(*s.command, 1);
+    const auto sample = with_samples_in_lists(*s.command);
     for (std::size_t i = 0; i < s.arguments.size(); ++i)
       if (const auto& f = finder->parameter(*r.row, i); !fits(f, s.arguments[i](sample.get())))
         report(it + "has an argument that is not a value of '" + std::string(f.name) + "'");

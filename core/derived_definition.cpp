@@ -18,6 +18,7 @@ std::string definition_of(const view_declaration& view) {
     lines.insert("placement " + std::to_string(static_cast<int>(placement->kind)));
     for (const auto at : placement->fields) lines.insert("placement field " + row.fields[at].stored_key());
   }
+  if (view.key_finder) lines.insert("key " + view.resource.finders[*view.key_finder].stored_path(row, 0));
   auto text = view.name + " version " + std::to_string(view.version);
   for (const auto& line : lines) text += '\n' + line;
   return text;

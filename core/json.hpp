@@ -74,6 +74,10 @@ result<std::pair<value, as_read>> read_record(const record_type& type, const rec
 /// The same for an object that a program has made.
 result<value> read_record(const record_type& type, const nlohmann::json& object);
 
+/// Sanitizes and validates a command that a program has filled in, as read_record() would. A field that is not required, and has its
+/// default, counts as left out. Hidden fields are not checked.
+result<value> validated(value command);
+
 /// Reads what append_json_fields() wrote, and checks no limits. Rejects, by its path, a field that is unknown, missing or of another type.
 result<value> read_answered_row(const record_type& type, const json_node& object);
 

@@ -321,6 +321,33 @@ void set_or_throw(const field_spec& f, void* object, std::string_view text, orig
   if (why) throw std::invalid_argument(why->detail);
 }
 
+// As set_scalar, of a value that has its type already.
+std::optional<rejection> check_scalar(const field_spec& f, const scalar& s) {
+  if (const auto* const text = std::get_if<std::string_view>(&s))
+    if (auto form = read_text(f, *text); !form) return form.why();
+  if (const auto* const n = std::get_if<std::int64_t>(&s)) {
+    if (f.kind == field_kind::literal && (*n < 0 || *n >= std::ssize(f.literals))) return unacceptable(f, "be " + wanted(f));
+    if (f.kind == field_kind::time && (*n < first_timestamp_ms || *n > last_timestamp_ms)) return misread(f);
+    if (f.kind == field_kind::date)
+      if (auto form = read_date(f, std::to_string(*n)); !form) return form.why();
+  }
+  return beyond_limits(f, s);
+}
+
+std::optional<rejection> check_value(const field_place& at, const void* holder) {
+  const auto& f = at.field;
+  const auto s = f.get(holder);
+  if (f.hidden || (!f.required && s == f.stored_default)) return std::nullopt;
+  if (std::holds_alternative<std::monostate>(s)) return f.required ? std::optional(missing(*named_by_path(at))) : std::nullopt;
+  const auto* const parts = std::get_if<nested>(&s);
+  if (parts == nullptr) return check_scalar(f, s) ? check_scalar(*named_by_path(at), s) : std::nullopt;
+  const auto count = parts->size();
+  if (f.kind == field_kind::list && (count < f.min_items || count > f.max_items)) return wrong_count(*named_by_path(at), count);
+  for (std::size_t i = 0; i < count; ++i)
+    if (auto why = check_value({parts->field_at(i), &at, i}, parts->holder_at(i))) return why;
+  return std::nullopt;
+}
+
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 // Collects the read-only fields that a client sent back.
@@ -405,6 +432,21 @@ json json_or_throw(std::string_view text) { return json::parse(text.begin(), tex
 
 std::string dump_json(const json& document, int indent) { return document.dump(indent, ' ', false, json::error_handler_t::replace); }
 std::string dump_ascii_json(const json& document) { return document.dump(-1, ' ', true, json::error_handler_t::replace); }
+
+result<value> validated(value command) {
+  std::optional<rejection> refused;
+  replace_values(command, [&](const field_place& at, const scalar& s) -> std::optional<replacement> {
+    if (at.field.keep == nullptr || !std::holds_alternative<std::string_view>(s) || (!at.field.required && s == at.field.stored_default))
+      return std::nullopt;
+    auto kept = at.field.keep(std::get<std::string_view>(s));
+    if (!kept && !refused) refused = unacceptable(*named_by_path(at), std::string(at.field.sanitize_rule));
+    return replacement{std::move(kept).value_or("")};
+  });
+  for (const auto& f : command.type().fields)
+    if (!refused) refused = check_value({f}, command.data());
+  if (refused) return std::move(*refused);
+  return command;
+}
 
 result<scalar> from_text(const field_spec& f, std::string_view text) {
   switch (f.kind) {

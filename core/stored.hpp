@@ -74,6 +74,8 @@ struct page_request {
   std::uint64_t count_limit = std::numeric_limits<std::uint64_t>::max();  ///< more matches in a shard need not be counted
   /// Without an offset: a scan that has used its budget may end the page early. `end` may then hold values of a row that does not match.
   bool may_be_short = false;
+  /// Set: this looks up a keyed aggregate, also during a refold. The page has no rows; its `end` has the number, if there is one.
+  std::string key{};
 };
 
 struct page {

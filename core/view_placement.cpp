@@ -19,29 +19,52 @@ void require_row_number(const view_declaration& view, std::uint64_t id) {
                            ", but numbers begin at 1; add an offset");
 }
 
-// Of a view without a placement: an event may use them all.
-class global_rows final : public row_store {
+// What a projection gets in place of the stored rows.
+class checked_rows : public row_store {
  public:
-  global_rows(row_store& all, const view_declaration& view) : all_(all), view_(view) {}
-  value get(std::uint64_t id) override { return all_.get(id); }
-  void put(std::uint64_t id, value row) override {
-    require_row_number(view_, id);
+  checked_rows(row_store& all, const view_declaration& view) : all_(all), view_(view) {}
+
+  reference_row with_key(std::string_view key) override {
+    if (!view_.key_finder) return row_store::with_key(key);
+    auto found = last(key_finder().name, {key});
+    if (found.id == 0) found.state = value::defaults_of(*view_.resource.row).with(unique_field(), key);
+    return found;
+  }
+
+ protected:
+  void write(std::uint64_t id, value row) {
+    if (view_.chooses_numbers()) require_row_number(view_, id);
+    if (view_.key_finder && row)
+      if (const auto other = all_.last(key_finder().name, {unique_field().get(row.data())}).id; other != 0 && other != id)
+        throw std::logic_error("the view " + in_quotes(view_.name) + " writes a second row with one " + in_quotes(unique_field().name) +
+                               "; use upsert() with the key");
     all_.put(id, std::move(row));
   }
-  void erase(std::uint64_t id) override { all_.erase(id); }
-  std::uint64_t next_id() override { return all_.next_id(); }
-  value last(std::string_view name, const std::vector<scalar>& arguments) override { return all_.last(name, arguments); }
 
- private:
   row_store& all_;
   const view_declaration& view_;
+
+ private:
+  const finder_declaration& key_finder() const { return view_.resource.finders[*view_.key_finder]; }
+  const field_spec& unique_field() const { return key_finder().parameter(*view_.resource.row, 0); }
+};
+
+// Of a view without a placement: an event may use them all.
+class global_rows final : public checked_rows {
+ public:
+  using checked_rows::checked_rows;
+  value get(std::uint64_t id) override { return all_.get(id); }
+  void put(std::uint64_t id, value row) override { write(id, std::move(row)); }
+  void erase(std::uint64_t id) override { all_.erase(id); }
+  std::uint64_t next_id() override { return all_.next_id(); }
+  reference_row last(std::string_view name, const std::vector<scalar>& arguments) override { return all_.last(name, arguments); }
 };
 
 // The rows that one event may use. No rule depends on what other shards have stored.
-class placed_rows final : public row_store {
+class placed_rows final : public checked_rows {
  public:
   placed_rows(row_store& all, const view_declaration& view, std::uint64_t aggregate, scalar key)
-      : all_(all), view_(view), placement_(*view.placement), aggregate_(aggregate), key_(key) {
+      : checked_rows(all, view), placement_(*view.placement), aggregate_(aggregate), key_(key) {
     if (is_of_one_aggregate() && aggregate != placement_.aggregate) refuse("is projected");
   }
 
@@ -68,7 +91,7 @@ class placed_rows final : public row_store {
     return last_new_;
   }
 
-  value last(std::string_view name, const std::vector<scalar>& arguments) override {
+  reference_row last(std::string_view name, const std::vector<scalar>& arguments) override {
     const auto& finders = view_.resource.finders;
     const auto finder = std::ranges::find(finders, name, &finder_declaration::name);  // the store reports an unknown one
     if (!is_of_one_aggregate() && finder != finders.end() && !searches_by_key(*finder, arguments))
@@ -97,11 +120,6 @@ class placed_rows final : public row_store {
     return false;
   }
 
-  void write(std::uint64_t id, value row) {
-    if (view_.chooses_numbers()) require_row_number(view_, id);
-    all_.put(id, std::move(row));
-  }
-
   void check_number(std::uint64_t id) const {
     if (placement_.kind == placement_kind::per_aggregate && id == aggregate_) return;
     if (is_of_one_aggregate()) return;
@@ -123,8 +141,6 @@ class placed_rows final : public row_store {
                            ", but " + rule() + "; change the projection or the view's placement (docs/views.md)");
   }
 
-  row_store& all_;
-  const view_declaration& view_;
   const placement_declaration& placement_;
   const std::uint64_t aggregate_;
   const scalar key_;
@@ -176,8 +192,17 @@ void check_total(const resource_declaration& resource, std::size_t at, std::set<
 
 }  // namespace
 
+reference_row row_store::with_key(std::string_view) {
+  throw std::logic_error("a projection addresses a row by a key; add keyed_by(&ROW::MEMBER) to its view");
+}
+
 std::vector<std::string> placement_mistakes(const system_declaration& system, const view_declaration& view) {
   const auto it = "the view " + in_quotes(view.name) + " ";
+  const auto is_placed_by_key = [&] {
+    return view.placement->kind == placement_kind::placed_by && view.placement->fields == view.resource.finders[*view.key_finder].fields;
+  };
+  if (view.key_finder && (view.source || (view.placement && !is_placed_by_key())))
+    return {it + "has keyed_by, so one shard must have all events of a key; remove its placement, or use placed_by with the key"};
   if (!view.placement) return {};
   const auto kind = view.placement->kind;
   const auto& fields = view.resource.row->fields;

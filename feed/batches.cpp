@@ -162,6 +162,20 @@ void take_batch(event_feed& from, const batch_request& wanted, const std::functi
   });
 }
 
+void read_batch(event_feed& from, const receipt& r, const std::function<void(result<std::vector<partition_event>>)>& done) {
+  const auto read_all = [&from, r, done](bool) {
+    if (r.next > from.end_of(*r.of, r.partition)) return done(rejection::stopped("This node does not have the events yet."));
+    std::vector<partition_event> all;
+    partition_read read{r.of->select(r.partition), r.first, [&](const partition_event& e) {
+                          all.push_back(e);
+                          return e.offset + 1 < r.next;
+                        }};
+    while (read.next < r.next) from.index_of(*r.of, r.partition).read({&read, 1});
+    done(std::move(all));
+  };
+  r.next <= from.end_of(*r.of, r.partition) ? read_all(true) : from.await_linearizable(read_all);
+}
+
 void acknowledge(event_feed& at, const std::string& group_name, const receipt& r, const completion& done) {
   const auto commit = [&at, group_name, r, done](bool is_current) {
     if (!is_current) return done(rejection_of(group_error::coordinator_not_available));

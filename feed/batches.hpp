@@ -1,5 +1,5 @@
-// Consumer groups over HTTP. A consumer takes a batch from one partition, and so claims that partition. Acknowledging the batch commits its
-// end offset. If the claim expires first, the batch is redelivered.
+// Consumer groups over HTTP, and for subscriptions (app/client/). A consumer takes a batch from one partition, and so claims that
+// partition. Acknowledging the batch commits its end offset. If the claim expires first, the batch is redelivered.
 //
 // Called on the feed's thread. Each `done` is called once, on any thread, unless the feed fails or stops.
 #pragma once
@@ -33,6 +33,9 @@ struct batch {
   std::string receipt_text;  ///< empty: there are no events
 };
 void take_batch(event_feed& from, const batch_request& wanted, const std::function<void(result<batch>)>& done);
+
+/// The events of a batch that any node has handed out.
+void read_batch(event_feed& from, const receipt& r, const std::function<void(result<std::vector<partition_event>>)>& done);
 
 using completion = std::function<void(std::optional<rejection>)>;
 /// Calls `done` once the acknowledgement is durable. Idempotent.

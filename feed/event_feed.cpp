@@ -38,12 +38,13 @@ std::vector<std::uint32_t> system_source::led_shards() const {
 }
 
 event_feed::event_feed(feed_settings settings, std::vector<system_source> systems, telemetry::metrics& metrics,
-                       std::function<std::int64_t()> steady_ms)
+                       std::function<std::int64_t()> steady_ms, bool has_thread)
     : settings_(std::move(settings)),
       systems_(std::move(systems)),
       steady_ms_(std::move(steady_ms)),
+      has_thread_(has_thread),
       topics_(declarations_of(systems_), settings_.aliases),
-      sent_(metrics.make_counter("crema_feed_events_total", "Events sent to Kafka clients, and to groups by HTTP")),
+      sent_(metrics.make_counter("crema_feed_events_total", "Events sent to Kafka clients, to groups by HTTP, and to subscriptions")),
       lag_(metrics.make_gauge("crema_feed_lag_events", "Largest lag of any consumer group, in events")),
       groups_(settings_, first_shards_of(systems_)) {
   for (const auto& s : systems_) {
@@ -64,7 +65,7 @@ void event_feed::mailbox::notify_of_events() {
 }
 
 void event_feed::post(task work) {
-  std::call_once(started_, [this] { thread_ = std::thread([this] { run(); }); });
+  std::call_once(started_, [this] { start(); });
   mailbox_->add(std::move(work));
 }
 
@@ -95,6 +96,7 @@ void event_feed::stop() {
   }
   mailbox_->changed.notify_one();
   if (thread_.joinable()) thread_.join();
+  subscriptions_.clear();
   waiters_.clear();
 }
 
@@ -103,21 +105,34 @@ bool event_feed::is_down(std::size_t system, std::size_t shard) const {
   return others != nullptr && others->is_down();
 }
 
-void event_feed::run() {
-  process::name_thread("event feed");
-  std::vector<std::unique_ptr<subscription>> subscriptions;
-  for (const auto& s : systems_) subscriptions.push_back(s.facade->subscribe([to = mailbox_] { to->notify_of_events(); }));
-  while (auto next = await_turn()) {
-    // As of before the tasks: a heartbeat that waits behind them must not be late because of them.
-    const auto began_ms = now_ms();
-    if (next->counts) guarded([this] { count(); });
-    for (auto& work : next->tasks) guarded(std::exchange(work, nullptr));
-    if (began_ms >= tick_at_ms_) guarded([&] { tick(began_ms); });
-    wake_waiters(next->ends_waits);
-  }
+void event_feed::start() {
+  const auto subscribe = [this] {
+    for (const auto& s : systems_) subscriptions_.push_back(s.facade->subscribe([to = mailbox_] { to->notify_of_events(); }));
+  };
+  if (!has_thread_) return subscribe();
+  thread_ = std::thread([this, subscribe] {
+    process::name_thread("event feed");
+    subscribe();
+    while (auto next = next_turn()) run(std::move(*next));
+  });
 }
 
-std::optional<event_feed::turn> event_feed::await_turn() {
+bool event_feed::run_due() {
+  auto next = next_turn();
+  if (next) run(std::move(*next));
+  return next.has_value();
+}
+
+void event_feed::run(turn next) {
+  // As of before the tasks: a heartbeat that waits behind them must not be late because of them.
+  const auto began_ms = now_ms();
+  if (next.counts) guarded([this] { count(); });
+  for (auto& work : next.tasks) guarded(std::exchange(work, nullptr));
+  if (began_ms >= tick_at_ms_) guarded([&] { tick(began_ms); });
+  wake_waiters(next.ends_waits);
+}
+
+std::optional<event_feed::turn> event_feed::next_turn() {
   auto until_ms = tick_at_ms_;
   for (const auto& w : waiters_) until_ms = std::min(until_ms, w.until_ms);
   auto& m = *mailbox_;
@@ -125,6 +140,7 @@ std::optional<event_feed::turn> event_feed::await_turn() {
     const auto now = now_ms(), due_ms = m.has_events ? std::min(until_ms, count_at_ms_) : until_ms;
     if (now >= due_ms || !m.tasks.empty())
       return turn{std::exchange(m.tasks, {}), now >= count_at_ms_ && std::exchange(m.has_events, false), m.ends_waits};
+    if (!has_thread_) break;
     m.changed.wait_for(lock, std::chrono::milliseconds(due_ms - now));
   }
   return std::nullopt;

@@ -62,9 +62,9 @@ class event_feed {
  public:
   using task = std::function<void()>;
 
-  /// `steady_ms`: the clock. Throws std::invalid_argument, which names the setting.
+  /// `steady_ms`: the clock. Without a thread, the caller runs it by run_due(). Throws std::invalid_argument, which names the setting.
   event_feed(feed_settings settings, std::vector<system_source> systems, telemetry::metrics& metrics,
-             std::function<std::int64_t()> steady_ms);
+             std::function<std::int64_t()> steady_ms, bool has_thread = true);
   ~event_feed() { stop(); }
 
   const feed_settings& settings() const noexcept { return settings_; }
@@ -73,7 +73,9 @@ class event_feed {
   std::int64_t now_ms() const { return steady_ms_(); }
   /// Runs `work` on the feed's thread. Call only after the systems have started. Exceptions are logged. After stop(), work is dropped.
   void post(task work);
-  /// The same, for callbacks that may outlive the feed.
+  /// In virtual time: does the work that is due. Returns false if there was none.
+  bool run_due();
+  /// As post(), for callbacks that may outlive the feed.
   std::function<void(task)> poster() const;
   /// Where consumers reach this node other than by HTTP: "app.example:9092". Empty: nowhere.
   std::string listener_address() const;
@@ -121,8 +123,9 @@ class event_feed {
     bool counts, ends_waits;
   };
   bool is_down(std::size_t system, std::size_t shard) const;
-  void run();
-  std::optional<turn> await_turn();
+  void start();
+  void run(turn next);
+  std::optional<turn> next_turn();
   void count();
   void tick(std::int64_t at_ms);
   void wake_waiters(bool all);
@@ -132,6 +135,7 @@ class event_feed {
   const feed_settings settings_;
   const std::vector<system_source> systems_;
   const std::function<std::int64_t()> steady_ms_;
+  const bool has_thread_;
   const topic_list topics_;
   const telemetry::counter sent_;
   const telemetry::gauge lag_;
@@ -143,6 +147,7 @@ class event_feed {
   bool is_indexed_ = false;
   std::int64_t counted_ms_ = 0;
   std::int64_t count_at_ms_ = 0, tick_at_ms_ = 0, measure_at_ms_ = 0, log_at_ms_ = 0;  // not before
+  std::vector<std::unique_ptr<subscription>> subscriptions_;
   std::once_flag started_;
   std::thread thread_;
 };

@@ -165,7 +165,6 @@ std::uint64_t engine::next_seed() { return seed_.fetch_add(0xd1342543de82ef95, s
 
 void engine::listen(std::optional<int> inherited_socket) {
   boost::system::error_code ec;
-  acceptor_.emplace(loops_.front().get_executor());
   if (inherited_socket) {
     inherited_ = true;
     acceptor_->assign(protocol_of(*inherited_socket), *inherited_socket, ec);
@@ -186,12 +185,13 @@ void engine::listen(std::optional<int> inherited_socket) {
   port_ = acceptor_->local_endpoint().port();
 }
 
-void engine::start(std::optional<int> inherited_socket) {
+void engine::start(bool listens, std::optional<int> inherited_socket) {
   loops_.resize(settings.threads > 0 ? settings.threads : process::available_cores());
-  listen(inherited_socket);
+  acceptor_.emplace(loops_.front().get_executor());
+  if (listens) listen(inherited_socket);
   accept_pause_.emplace(acceptor_->get_executor());
   drain_timer_.emplace(acceptor_->get_executor());
-  net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
+  if (listens) net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
   systems.handle_other_nodes([this](std::function<void()> work) { slow->post(std::move(work)); });
   for (auto& l : loops_) l.start();
 }
@@ -386,7 +386,8 @@ void engine::stop() {
 server::server(server_settings settings, const std::vector<mounted>& systems, telemetry::metrics& metrics, issuer_transport to_issuer)
     : engine_(std::make_shared<engine>(std::move(settings), systems, metrics, std::move(to_issuer))) {}
 server::~server() { stop(); }
-void server::start(std::optional<int> inherited_socket) { engine_->start(inherited_socket); }
+void server::start(std::optional<int> inherited_socket) { engine_->start(true, inherited_socket); }
+void server::start_without_listener() { engine_->start(false, {}); }
 std::uint16_t server::port() const noexcept { return engine_->port(); }
 void server::announce_end() { engine_->announce_end(); }
 void server::set_management_token(const std::string& token) { engine_->systems.auth.management.set_token(token); }

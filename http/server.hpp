@@ -35,6 +35,9 @@ class server {
   /// std::runtime_error if the address cannot be bound, std::invalid_argument for an invalid setting.
   void start(std::optional<int> inherited_socket = {});
 
+  /// Serves only the requests that other nodes forward.
+  void start_without_listener();
+
   /// The port in use, also where 0 was asked for. 0 before start().
   std::uint16_t port() const noexcept;
 

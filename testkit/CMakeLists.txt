@@ -1,6 +1,6 @@
 # The test kit. `testkit` is all of it; `testkit_rules` is what a test of pure rules needs.
 crema_library(testkit/rules LINKS core)
-crema_library(testkit LINKS testkit_rules actors http storage cluster_member config modules_payments PRIVATE_LINKS xxhash::xxhash)
+crema_library(testkit LINKS testkit_rules actors app_client http storage cluster_member config modules_payments PRIVATE_LINKS xxhash::xxhash)
 
 # The faulty disk is compiled separately, for storage tests. Linked as objects, its file calls override the C library's.
 file(GLOB disk_sources CONFIGURE_DEPENDS disk/*.cpp)

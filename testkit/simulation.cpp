@@ -190,6 +190,7 @@ class generated_campaign {
     s.timers_run_for = options_.timers_run_for;
     s.refusal_may_be_one_event = true;
     s.services = options_.services;
+    s.follows_links = true;
     s.uses_tokens = uses_tokens(r.seed);
     return s;
   }

@@ -1,9 +1,12 @@
 #include <crema/testing/test_node.hpp>
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include <crema/testing/given_when_then.hpp>
+#include "actors/stored_feed.hpp"
+#include "app/client/node_client.hpp"
 #include "config/text_formats.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
@@ -97,7 +100,12 @@ class test_node::running : public local_shards {
         secrets(options.secrets) {
     for (const auto& [name, all] : secrets) check_secrets(service_named(system, name), all);
   }
-  ~running() { stop(); }  // before the services go
+  ~running() {
+    halt();  // before the services go
+    if (!embedding || embedding->node != this) return;
+    embedding->node = nullptr;
+    while (embedding->client->run_due()) {}
+  }
   running(const running&) = delete;
   running& operator=(const running&) = delete;
 
@@ -115,53 +123,92 @@ class test_node::running : public local_shards {
   }
   void run_with_services() {
     do run_until_idle();
-    while (services->respond());
+    while (services->respond() || (feed_ && feed_->run_due()) || (embedding && embedding->client->run_due()));
   }
-  void start_and_recover() {
-    services->serve(clock(), secrets);
-    for (auto& n : *this) n.transport = services;
-    start(stores, 1);
-    load_shard_map();
-    if (!run_until([this] { return std::ranges::all_of(*this, [](virtual_node& n) { return n.node().ready(); }); }))
-      throw failure("The node does not become ready.");
+  void halt() {
+    if (embedding && embedding->node == this) embedding->client->disconnect();
+    feed_.reset();
+    feed_sources_.clear();
+    stop();
   }
+  void connect_client() {
+    embedding->node = this;
+    embedding->client->connect({facade(), [this]() -> auto& { return event_feed();
+  }
+  , nullptr});
+}  // namespace crema::testing
+void start_and_recover() {
+  services->serve(clock(), secrets);
+  for (auto& n : *this) n.transport = services;
+  start(stores, 1);
+  load_shard_map();
+  if (embedding) connect_client();
+  if (!run_until([this] { return std::ranges::all_of(*this, [](virtual_node& n) { return n.node().ready(); }); }))
+    throw failure("The node does not become ready.");
+}
 
-  result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command, call_site where) {
-    const auto* const receiver = system().receiver_of(command.type());
-    if (receiver == nullptr) throw failure("no context of " + system().name + " handles " + std::string(command.type().name), where);
-    command_request request;
-    request.context = receiver->index;
-    request.id = id;
-    request.command = command;
-    const auto answer = std::make_shared<std::optional<command_response>>();
-    facade().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
-    if (!run_until([&] { return answer->has_value(); })) throw failure(to_string(command) + " got no answer", where);
-    if ((*answer)->refused) return *(*answer)->refused;
-    return (*answer)->resource.id;
-  }
+result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command, call_site where) {
+  const auto* const receiver = system().receiver_of(command.type());
+  if (receiver == nullptr) throw failure("no context of " + system().name + " handles " + std::string(command.type().name), where);
+  command_request request;
+  request.context = receiver->index;
+  request.id = id;
+  request.command = command;
+  const auto answer = std::make_shared<std::optional<command_response>>();
+  facade().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
+  if (!run_until([&] { return answer->has_value(); })) throw failure(to_string(command) + " got no answer", where);
+  if ((*answer)->refused) return *(*answer)->refused;
+  return (*answer)->resource.id;
+}
 
-  void switch_context(std::string_view name, bool to_running, call_site where) {
-    for (auto& n : *this) {
-      const auto answer = std::make_shared<std::optional<std::string>>();
-      n.node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
-      if (!run_until([&] { return answer->has_value(); })) throw failure(std::string(name) + " does not answer", where);
-      if (!(*answer)->empty()) throw failure(**answer, where);
-    }
+void switch_context(std::string_view name, bool to_running, call_site where) {
+  for (auto& n : *this) {
+    const auto answer = std::make_shared<std::optional<std::string>>();
+    n.node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
+    if (!run_until([&] { return answer->has_value(); })) throw failure(std::string(name) + " does not answer", where);
+    if (!(*answer)->empty()) throw failure(**answer, where);
   }
+}
 
-  http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
-    if (count() > 1) level();
-    sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
-    const auto x = through.send(bytes_of(whole));
-    if (!run_until([&] { return x->answer.has_value(); })) throw failure(whole.method + " " + whole.target + " got no answer", where);
-    return plain(*x->answer);
-  }
+http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
+  if (count() > 1) level();
+  sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
+  const auto x = through.send(bytes_of(whole));
+  if (!run_until([&] { return x->answer.has_value(); })) throw failure(whole.method + " " + whole.target + " got no answer", where);
+  return plain(*x->answer);
+}
 
-  std::uint64_t requests = 0;
-  const store_list stores;
-  const std::map<std::string, service_secrets> secrets;
-  std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
+std::uint64_t requests = 0;
+const store_list stores;
+const std::map<std::string, service_secrets> secrets;
+std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
+
+// The client outlives restarts, and may outlive the test node.
+struct client_side {
+  running* node = nullptr;
+  std::shared_ptr<node_client> client;
 };
+std::shared_ptr<client_side> embedding;
+
+private:
+feed::event_feed& event_feed() {
+  if (feed_) return *feed_;
+  feed::system_source source{&facade(), {}};
+  for (auto& n : *this) {
+    const auto lead = [&n] { return actors::stored_feed::leader{{std::shared_ptr<void>(), &n.node()}, 1}; };
+    source.shards.push_back(&feed_sources_.emplace_back(system(), *n.disk(), lead));
+  }
+  feed::feed_settings at_once;
+  at_once.linger_ms = at_once.busy_linger_ms = 0;
+  return feed_.emplace(
+      at_once, std::vector{source}, feed_metrics_, [this] { return clock().steady_ms(); }, false);
+}
+
+telemetry::metrics feed_metrics_;
+std::deque<actors::stored_feed> feed_sources_;
+std::optional<feed::event_feed> feed_;
+}
+;
 
 test_node::test_node(system_declaration system, const node_options& options) {
   if (options.shards < 1 || options.shards > test_shards_max)
@@ -195,6 +242,20 @@ std::uint64_t test_node::create(const any_record& command, call_site where) {
 void test_node::send(std::uint64_t id, const any_record& command, call_site where) {
   if (const auto done = try_send(id, command, where); !done)
     throw failure(to_string(command) + " to number " + std::to_string(id) + " was rejected as " + to_string(done.why()), where);
+}
+
+system_client test_node::client() {
+  if (!running_->embedding) {
+    const std::weak_ptr side = running_->embedding = std::make_shared<running::client_side>();
+    const auto node = [side] { return side.expired() ? nullptr : side.lock()->node; };
+    const auto now_us = [node] { return node() != nullptr ? node()->clock().steady_us() : 0; };
+    const auto run_until = [node](const std::function<bool()>& done) {
+      if (node() != nullptr) node()->run_until(done);
+    };
+    running_->embedding->client = std::make_shared<node_client>(std::make_shared<node_link>(now_us, run_until), http::server_settings(), 1);
+    running_->connect_client();
+  }
+  return system_client(running_->embedding->client);
 }
 
 http_response test_node::request(std::string_view method, std::string_view target, std::string_view json_body, call_site where) {
@@ -239,7 +300,7 @@ void test_node::stop_context(std::string_view name, call_site where) { running_-
 void test_node::start_context(std::string_view name, call_site where) { running_->switch_context(name, true, where); }
 
 void test_node::crash_and_restart() {
-  running_->stop();
+  running_->halt();
   running_->start_and_recover();
 }
 
@@ -252,7 +313,8 @@ void test_node::restart_with(system_declaration system, const node_options& opti
     (*next)[shard].sink = (*running_)[shard].sink;
   }
   next->services = running_->services;
-  running_->stop();
+  next->embedding = running_->embedding;
+  running_->halt();
   try {
     next->start_and_recover();
   } catch (const std::exception& e) {

@@ -78,17 +78,17 @@ RULES = {
     **module("otlp", [*CORE, "app/outbound", "base", "config"], ["nlohmann/json"]),
     **module("phone_numbers", ["config"], ["libphonenumber"]),
     **module("postgresql", [*CORE, "config"], ["nlohmann/json", "libpq"]),
-    "include": Rule([], posix=False),
+    "include": Rule([], posix=False, only={"CAF": lambda path: path == "include/crema/caf.hpp"}),
     # A system may use only the public headers and its own files, like a system in another repository.
     "behaviors": Rule([], posix=False, beside=True),
-    "examples": Rule([], posix=False, beside=True),
+    "examples": Rule([], posix=False, beside=True, only={"CAF": lambda path: path.startswith("examples/scanner/")}),
     "base/text": Rule(["base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
     "base/calendar": Rule(["base/calendar"], ["cctz"], posix=False, public=False),
     "base/process": Rule(["base/process"], ["Abseil", "jemalloc", "libsystemd"], public=False),
     "base/tls": Rule(["base/process", "base/telemetry", "base/tls"], ["Boost", "OpenSSL"], public=False),
     "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
                            only={"spdlog": lambda path: path == "base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
-    "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/signature.cpp", "cctz": lambda path: path in ("core/calendar.cpp", "core/json.cpp")}),
+    "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/signature.cpp", "xxHash": lambda path: path == "core/idempotency.cpp", "cctz": lambda path: path in ("core/calendar.cpp", "core/json.cpp")}),
     "storage": Rule([*CORE, "base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
     "storage/kv": Rule(["base/text", "base/process", "core/wire.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
                        public=False, only={"LMDB": lambda path: path.startswith("storage/kv/lmdb/")}),
@@ -106,13 +106,14 @@ RULES = {
     "app/drill": Rule(["app/drill", "app/outbound", "base/process"], ["nlohmann/json"], beside=True),
     "app/backup": Rule([*CORE, "actors/backups.hpp", "actors/runtime/clock.hpp", "app/backup", "app/outbound", "base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
     "app/new": Rule(["app/new"], posix=False, beside=True),
-    "app/serve": Rule([*CORE, "app/cli", "app/commands", "app/module", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
+    "app/client": Rule([*CORE, "app/client", "base", "feed", "http"], ["nlohmann/json"]),
+    "app/serve": Rule([*CORE, "app/cli", "app/client", "app/serve", "app/commands", "app/module", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
     # The commands that app/serve runs. They assemble the components, and use no library directly.
     "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
     "app/module": Rule([*CORE, "app/module", "config"]),
     # Assembles nodes for tests, as app/ does. It depends on no system and no test framework.
-    "testkit": Rule([*CORE, "actors", "base", "cluster", "config", "feed", "http", "modules/payments", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
+    "testkit": Rule([*CORE, "actors", "app/client", "base", "cluster", "config", "feed", "http", "modules/payments", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
     # A test of pure rules links no node.
     "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
 }

@@ -11,6 +11,7 @@
 #include "actors/calls/pause.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "base/telemetry/log.hpp"
+#include "base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/implicit_entry.hpp"
@@ -108,16 +109,25 @@ class sweeper : public base_actor {
     return nullptr;
   }
 
+  // An upgrade has made its position meaningless. A replay of the dead letter begins anew, if the command is still swept.
+  void give_up(storage::stored_message sweep, storage::journal_record& r) const {
+    const auto why =
+        "The sweep '" + std::string(sweep.payload.type().name) + "' has ended early, as its finder or its arguments have changed.";
+    if (const auto* const present = shared_.system.sweep_of(context_, sweep.payload.type()))
+      sweep.sweep_cursor = std::make_shared<const std::string>(storage::first_cursor(*present, sweep.payload));
+    sweep.ref.where = guard_.where;
+    r.dead_lettered = storage::dead_letter{std::move(sweep), why, 1, r.at};
+    ++shared_.contexts[context_.index].dead_letters;
+    shared_.duties.give_up(duty_names::sweeps(context_.name), why);
+    telemetry::log(telemetry::level::error,
+                   with_program_name("a sweep has ended early, and went to the dead letters; see: crema deadletters list"),
+                   {{"context", context_.name}, {"reason", why}});
+  }
+
   // False: the finder is still being built.
   bool add_page(const storage::snapshot& now, const storage::stored_message& sweep, storage::journal_record& r) const {
     const auto* const declared = declaration_of(sweep);
-    if (declared == nullptr) {
-      shared_.duties.give_up(duty_names::sweeps(context_.name), "The sweep '" + std::string(sweep.payload.type().name) +
-                                                                    "' has ended early, as its finder or its arguments have changed.");
-      telemetry::log(telemetry::level::error, "a sweep ends early, as its finder or its arguments have changed",
-                     {{"context", context_.name}, {"command", std::string(sweep.payload.type().name)}});
-      return true;
-    }
+    if (declared == nullptr) return give_up(sweep, r), true;
     shared_.duties.succeed(duty_names::sweeps(context_.name), shared_.time.steady_ms());
     const auto& resource = *context_.resource;
     const auto finder = std::ranges::find(resource.finders, declared->finder, &finder_declaration::name);
@@ -151,20 +161,12 @@ class sweeper : public base_actor {
             sweep.sweep_cursor->substr(0, storage::sweep_hash_bytes).append(at->key().substr(prefix.size())));
         break;
       }
-      m.to = address_of(now, storage::tail_number(at->key()));
+      const auto id = storage::tail_number(at->key());
+      m.to = context_.key_of ? storage::read_address(now, context_, id, shared_.types) : storage::address{context_.index, id, {}};
       m.ref.where = shared_.locations.lane_of(m.to);
       m.causation = 0;
     }
     return true;
-  }
-
-  // A key chooses the partition, and only the aggregate's records have it.
-  storage::address address_of(const storage::snapshot& now, std::uint64_t id) const {
-    if (!context_.key_of) return {context_.index, id, {}};
-    const auto row = now.get(storage::table::state, storage::row_key(context_.resource->id, id));
-    const auto last = row ? storage::read_record(now, storage::decode_row_header(*row).sequence, shared_.types) : nullptr;
-    if (!last) throw decode_error("the last record of " + context_.name + " " + std::to_string(id) + " is missing");
-    return last->subject;
   }
 
   const sweeper_dependencies shared_;

@@ -287,6 +287,8 @@ bool entity::misbehave_in_step(const fired_fault& f, delivery_ptr& d) try {
 std::optional<rejection> entity::precondition(const delivery& d) const {
   if (d.deadline_ms != 0 && shared_.time.steady_ms() >= d.deadline_ms)
     return rejection::timed_out("The deadline passed before '" + declaration().name + "' could handle the request.");
+  if (who_.id == 0 && d.is<delivery::request>() && !d.as<delivery::request>().creates)
+    return rejection::no_such(declaration().resource->singular);
   if (who_.id == 0 && declaration().key_of)
     return rejection::invalid({}, "The command '" + std::string(command_name(d.payload)) + "' has no key to find its " +
                                       declaration().resource->singular + " by: the key is empty, or keyed_by does not list the command.");
@@ -301,8 +303,9 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
   const bool is_foreign = state_.version > 0 && !std::ranges::all_of(request.owners, holds);
   if (request.creates && is_foreign)
     return rejection{rejection_kind::forbidden, "This " + declaration().resource->singular + " already exists, and is not yours.", {}};
-  if (!request.creates && (!exists() || is_foreign))
-    return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");
+  if (request.creates && state_.version > 0 && !declaration().key_of)
+    return rejection::overloaded("A message has reached the new number " + std::to_string(who_.id) + " first; try again.");
+  if (!request.creates && (!exists() || is_foreign)) return not_found();
   if (request.expected_version && *request.expected_version != state_.version)
     return rejection{rejection_kind::stale,
                      "The " + declaration().resource->singular + " has changed: its version is \"" + std::to_string(state_.version) +
@@ -312,6 +315,26 @@ std::optional<rejection> entity::precondition(const delivery& d) const {
     return rejection::invalid(std::string(f->name), "Field '" + std::string(f->name) +
                                                         "' cannot be changed by this request, and differs from its current value: leave " +
                                                         "it out, or read the " + declaration().resource->singular + " again.");
+  return std::nullopt;
+}
+
+rejection entity::not_found() const {
+  return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");
+}
+
+// Why a decision that its rule has accepted must not be carried out.
+std::optional<rejection> entity::objection(const delivery& d, const outcome& o) const {
+  const auto& own = declaration();
+  if (!d.is<delivery::request>()) {  // a later create would get this number
+    const bool is_unallocated = state_.version == 0 && who_.id > shared_.contexts[own.index].last_id && own.allocates_numbers();
+    return is_unallocated && (!o.events.empty() || !o.asks.empty() || o.has_effects()) ? std::optional(not_found()) : std::nullopt;
+  }
+  if (d.as<delivery::request>().creates) return std::nullopt;
+  if (std::ranges::count(own.keyed_commands, &d.payload.type()) > 0 && run_step([&] { return own.key_of(d.payload); }) != who_.key)
+    return rejection::invalid({}, "The command has the key of another " + own.resource->singular + "; send it to that one.");
+  if (const auto* const action = run_step([&] { return own.impossible_action(d.payload.type(), state_.fields.data()); }))
+    return rejection::conflict("In its current state, " + own.resource->singular + " " + std::to_string(who_.id) + " does not offer '" +
+                               action->action + "'. Its _links name the actions that it offers.");
   return std::nullopt;
 }
 
@@ -336,11 +359,7 @@ void entity::decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const
     reference_data::reading references(*shared_.references, synced);
     const auto g = decision_inputs(*d, who_.id, exists(), so_far ? so_far->replies : std::span<const value>(), references);
     auto decided = run_step([&] { return handler->decide(state_.fields.data(), d->payload.data(), g); });
-    if (decided && !so_far && d->is<delivery::request>() && !d->as<delivery::request>().creates)
-      if (const auto* action =
-              run_step([&, &own = declaration()] { return own.impossible_action(d->payload.type(), state_.fields.data()); }))
-        decided = rejection::conflict("In its current state, " + declaration().resource->singular + " " + std::to_string(who_.id) +
-                                      " does not offer '" + action->action + "'. Its _links name the actions that it offers.");
+    if (auto why = decided && !so_far ? objection(*d, *decided) : std::nullopt) decided = std::move(*why);
     if (const auto goal = references.needs()) {
       await_sync(*goal, d, std::move(so_far));
     } else if (const auto& failure = references.failure()) {
@@ -838,7 +857,30 @@ void entity::store_dead_letter(delivery& d, const rejection& why) {
   shared_.dispatcher.dispatch_all(*written);
 }
 
+// Consumes the message, and sends the answer in the same record. The sender is found by its number, as the answer need not have its key.
+void entity::answer_sender(delivery& d, const rejection_handler& handler, const rejection& why) {
+  storage::stored_message m;
+  try {
+    m.payload = run_step([&] { return handler.make(d.payload.data(), why); });
+  } catch (const std::exception& e) { return store_dead_letter(d, rejection::failed(why.detail + " on_rejected has failed: " + e.what())); }
+  m.to = d.from;
+  m.from = self();
+  m.correlation = d.correlation;
+  m.principal = d.principal;
+  m.trace = own_span_;
+  m.compensating = d.compensating;
+  const auto here = shared_.settings.place;
+  const auto shard = here.shards == 1 ? here.shard : shared_.locations.shard_map->of(m.to.context, m.to.id);
+  m.ref.where = shard == here.shard ? shared_.locations.lane_of(m.to) : storage::lane_to_shard(m.to.context, shard);
+  const auto r = make_record(d, shared_.records.now());
+  r->messages.push_back(std::move(m));
+  if (const auto written = append({.record = r}, d)) conclude(d, written, {});
+}
+
 void entity::refuse(const delivery_ptr& d, rejection why) {
+  if (d->is<delivery::message>() && d->from.id != 0)
+    if (const auto* const handler = shared_.system.contexts[d->from.context].rejection_handler_of(d->payload.type()))
+      return answer_sender(*d, *handler, why);
   if (d->is_durable()) return store_dead_letter(*d, why);
   depend_on_own_records(*d);
   shared_.dispatcher.refuse(*d, std::move(why));

@@ -164,9 +164,12 @@ class entity : public base_actor {
   void stash_delivery(delivery_ptr d);
   void resume_delayed();
   std::optional<rejection> precondition(const delivery& d) const;
+  std::optional<rejection> objection(const delivery& d, const outcome& o) const;
+  rejection not_found() const;
   void decide_and_act(delivery_ptr d, std::unique_ptr<chain> so_far, const reference_data::sync_result* synced = nullptr);
   std::shared_ptr<const storage::stored_call> stored_call_of(const service_declaration& service, const value& call, timestamp at) const;
   void store_dead_letter(delivery& d, const rejection& why);
+  void answer_sender(delivery& d, const rejection_handler& handler, const rejection& why);
   given decision_inputs(const delivery& d, std::uint64_t id, bool is_there, std::span<const value> replies, lookups& look_up) const;
   void await_sync(reference_data::sync_goal goal, delivery_ptr d, std::unique_ptr<chain> so_far);
   void on_synced(const reference_data::sync_result& synced);

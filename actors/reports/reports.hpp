@@ -54,7 +54,7 @@ std::vector<telemetry::duty> duties_report(services& shared);
 std::vector<telemetry::duty> scheduled_work_report(const services& shared);
 /// The unfinished builds. Empty if their states are unreadable; the scrub and view reads report that error.
 std::vector<storage::build_state> readable_builds(const storage::store& of);
-/// Adds the component "builds", if there are any. It is UP: everything else is served meanwhile.
+/// Adds the component "builds", if there are any. It is UP unless one has failed.
 void add_builds_health(nlohmann::json& components, const std::vector<storage::build_state>& builds);
 /// Adds `states` if the scrub has found states that their events no longer produce.
 void add_states_health(nlohmann::json& components, const services& shared);

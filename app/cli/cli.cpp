@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iterator>
 #include <list>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <ostream>
 
@@ -30,22 +31,58 @@ namespace {
 
 constexpr auto examples = R"(Examples:
   crema serve                                       {system} on http://127.0.0.1:8080, data in ./data
-  crema serve --set payment.bulkhead.callTimeoutMs=610
+  crema serve --set log.level=debug
   crema config explain                              every setting: meaning, default, bounds, value, origin
   crema events --follow                             print new events as they are recorded
   crema supervisors                                 the supervision tree, with circuits, slots and restarts
   crema actors --watch                              the active actors and their mailboxes, worst first
   crema outbox                                      waiting messages, with reason and age; crema holds: pending steps
   crema calls list                                  external services, and their pending calls
-  crema books                                       check that orders, payments and other totals balance
-  crema trace order/11                              the causal tree of an order, with timings
-  crema context stop payment                        then try an order; its durable messages wait
-  crema context start payment
-  crema fault add payment --kind slow --delay 400-620 --for 30s
+  crema books                                       check that the totals of the contexts balance
+  crema trace {context}/1                           the causal tree of an aggregate, with timings
+  crema context stop {other}                        its requests are refused, and its durable messages wait
+  crema context start {other}
+  crema fault add {other} --kind slow --delay 400-620 --for 30s
   crema backup /var/backups/crema-1                 a consistent backup while the node serves
   crema restore /var/backups/crema-1 --data ./data-restored --to 2021-02-25T04:28:24.716Z
 
 `crema COMMAND --help` shows a command's options. Exit codes: 0 done, 1 failed, 2 usage or settings.)";
+
+// By their placeholders in the examples.
+using example_names = std::map<std::string, std::string>;
+
+// From the default system. What it does not have stays a word in capitals.
+example_names example_names_of(const actions& does) {
+  example_names names{{"{system}", does.systems.front()}};
+  const auto systems = does.declarations();
+  for (std::size_t i = 0; !systems.empty() && i < systems.front().contexts.size(); ++i) {
+    const auto& c = systems.front().contexts[i];
+    if (c.service) names.try_emplace("{service}", c.name);
+    if (!c.resource) continue;
+    if (!names.try_emplace("{context}", c.name).second) names.try_emplace("{other}", c.name);
+    names.try_emplace("{collection}", c.resource->collection);
+    if (!c.events.empty()) names.try_emplace("{event}", c.events.front().type->name);
+    for (const auto& f : c.state->fields)
+      if (f.personal && f.kind == field_kind::text) names.try_emplace("{personal}", f.name);
+  }
+  names.insert(
+      {{"{context}", "CONTEXT"}, {"{collection}", "COLLECTION"}, {"{event}", "EVENT"}, {"{service}", "SERVICE"}, {"{personal}", "FIELD"}});
+  names.try_emplace("{other}", names.at("{context}"));
+  return names;
+}
+
+// A comment behind an example keeps its column.
+std::string with_names(std::string text, const example_names& names) {
+  for (const auto& [placeholder, name] : names)
+    for (auto at = text.find(placeholder); at != std::string::npos; at = text.find(placeholder, at + name.size())) {
+      if (const auto gap = text.find("   ", at); gap < text.find('\n', at)) {
+        const auto width = text.find_first_not_of(' ', gap) - gap;
+        text.replace(gap, width, std::max(width + placeholder.size(), name.size() + 3) - name.size(), ' ');
+      }
+      text.replace(at, placeholder.size(), name);
+    }
+  return text;
+}
 
 // A copy of all data takes as long as it takes; stopping a context waits for what is in flight there.
 constexpr std::chrono::seconds backup_limit{4 * 3600}, switch_limit{120};
@@ -179,7 +216,6 @@ class command_line {
       command->add_flag("--json", args_.json, "Print JSON");
     }
     app_.footer(examples);  // last: a command begins with the footer that its parent has by then
-    fill_in_footers(app_);
   }
 
   int run(int argc, const char* const* argv) {
@@ -188,6 +224,7 @@ class command_line {
       app_.parse(argc, argv);
     } catch (const CLI::ParseError& e) {
       if (const auto unknown = unknown_option(); unknown && e.get_exit_code() != 0) return complain(*unknown);
+      fill_in_footers(app_, example_names_of(actions_));
       return app_.exit(e, out_, err_) == 0 ? ok : usage;
     }
     if (const auto empty = empty_option()) return complain(*empty);
@@ -282,14 +319,9 @@ class command_line {
         ->excludes("SYSTEM");
   }
 
-  // The examples in help are written for "crema" and "{system}".
-  void fill_in_footers(CLI::App& command) {
-    constexpr std::string_view placeholder = "{system}";
-    auto text = with_program_name(command.get_footer());
-    for (auto at = text.find(placeholder); at != std::string::npos; at = text.find(placeholder, at + 1))
-      text.replace(at, placeholder.size(), actions_.systems.front());
-    command.footer(text);
-    for (auto* const sub : command.get_subcommands([](CLI::App*) { return true; })) fill_in_footers(*sub);
+  static void fill_in_footers(CLI::App& command, const example_names& names) {
+    command.footer(with_program_name(with_names(command.get_footer(), names)));
+    for (auto* const sub : command.get_subcommands([](CLI::App*) { return true; })) fill_in_footers(*sub, names);
   }
 
   void add_own(const program_command& own) {
@@ -337,10 +369,10 @@ class command_line {
         "Examples:\n  crema serve {system} --config settings.json --data ./data\n"
         "  crema serve --listen 0.0.0.0:8080 --set log.level=debug\n"
         "  crema serve --all                                 each system below /SYSTEM, with data in ./data/SYSTEM\n"
-        "  CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS=610 crema serve\n"
+        "  CREMA_LOG__LEVEL=debug crema serve\n"
         "  crema serve --node n2 --cluster-listen 10.0.0.2:7000 --join 10.0.0.1:7000 --join 10.0.0.3:7000\n"
         "                                                  one of several nodes: docs/cluster.md\n"
-        "  crema serve --contexts drink --node drink --cluster-listen 10.0.0.4:7000 --join 10.0.0.1:7000 …\n"
+        "  crema serve --contexts {other} --node {other} --cluster-listen 10.0.0.4:7000 --join 10.0.0.1:7000 …\n"
         "                                                  one context in a process of its own: docs/microservices.md\n"
         "Stop it with SIGTERM: requests in flight finish first.");
   }
@@ -356,7 +388,7 @@ class command_line {
                      [this, running] { return switch_context(node(), args_.context, running); });
       c.add_option("NAME", args_.context, "The context")->required();
     }
-    group.footer("Examples:\n  crema context list\n  crema context stop drink\n  crema context start drink");
+    group.footer("Examples:\n  crema context list\n  crema context stop {other}\n  crema context start {other}");
   }
 
   void add_health() {
@@ -393,8 +425,8 @@ class command_line {
         "A step is abandoned after runtime.stepTimeoutMs: its thread is lost, and its message becomes a dead letter.\n"
         "Examples:\n"
         "  crema actors --watch\n"
-        "  crema actors drink\n"
-        "  crema actors drink/17\n"
+        "  crema actors {other}\n"
+        "  crema actors {other}/17\n"
         "  crema actors --json | jq .stuck");
   }
 
@@ -441,7 +473,7 @@ class command_line {
 
   // Adds the options for the claims of a token or key.
   void take_identity(CLI::App& c) {
-    c.add_option("--role", args_.roles, "A role: customer, barista, manager, operator …")->required()->allow_extra_args(false);
+    c.add_option("--role", args_.roles, "A role: manager, operator, or one that the system names")->required()->allow_extra_args(false);
     c.add_option("--claim", args_.claims, "A claim that identifies the principal's own rows, by field name")
         ->type_name("NAME=VALUE")
         ->allow_extra_args(false)
@@ -464,7 +496,7 @@ class command_line {
     c.footer(
         "Examples:\n  crema token ./secrets --role customer --claim FIELD=VALUE\n"
         "  crema serve --set security.keysFile=secrets/tokens.json\n"
-        "  curl -H \"Authorization: Bearer $(crema token ./secrets --role barista)\" http://127.0.0.1:8080/drinks");
+        "  curl -H \"Authorization: Bearer $(crema token ./secrets --role manager)\" http://127.0.0.1:8080/{collection}");
   }
 
   void add_key() {
@@ -478,9 +510,9 @@ class command_line {
     c.add_option("--days", args_.days, "Validity period; unlimited by default")->check(CLI::Range(1, 36500));
     c.footer(
         "A node reads the list when it starts, and on SIGHUP.\n"
-        "Examples:\n  crema key machines.json till-3 --role barista > till-3.key\n"
+        "Examples:\n  crema key machines.json reports --role manager > reports.key\n"
         "  crema serve --set security.machinesFile=machines.json\n"
-        "  curl -H \"Authorization: Bearer $(cat till-3.key)\" http://127.0.0.1:8080/drinks");
+        "  curl -H \"Authorization: Bearer $(cat reports.key)\" http://127.0.0.1:8080/{collection}");
   }
 
   void add_audit() {
@@ -502,7 +534,7 @@ class command_line {
         "Problems are listed first, then the oldest steps.\n"
         "Examples:\n"
         "  crema holds\n"
-        "  crema holds --context payment");
+        "  crema holds --context {other}");
     auto& o = add_remote(app_, "outbox", "List, retry and drop a running node's waiting durable messages", [this] {
       return args_.action == "list" ? show_outbox(node(), args_.backlog) : change_backlog(node(), "outbox", args_.action, args_.backlog);
     });
@@ -512,15 +544,15 @@ class command_line {
         "Problems are listed first, then the oldest messages. retry ends their back-off. drop moves them to the dead letters.\n"
         "Examples:\n"
         "  crema outbox\n"
-        "  crema outbox --context drink --json | jq .messages[0]\n"
-        "  crema outbox drop --context drink --older-than 1d --dry-run");
+        "  crema outbox --context {other} --json | jq .messages[0]\n"
+        "  crema outbox drop --context {other} --older-than 1d --dry-run");
   }
 
   void take_filter(CLI::App& c) {
     auto& o = args_.backlog;
     c.add_option("ID", o.ids, "Only the entries with these ids");
     c.add_option("--context", o.context, "Only entries for this context or external service");
-    c.add_option("--aggregate", o.aggregate, "Only entries from or to this aggregate, such as order/11");
+    c.add_option("--aggregate", o.aggregate, "Only entries from or to this aggregate, as CONTEXT/NUMBER");
     c.add_option("--kind", o.kind, "Only entries of this kind: " + CLI::detail::join(backlog_kinds, ", "));
     c.add_option("--message", o.message, "Only commands or calls of this name");
     c.add_option("--error", o.error, "Only entries whose last error contains this text");
@@ -556,13 +588,13 @@ class command_line {
         "the pause after a restore still apply.\n"
         "Examples:\n"
         "  crema calls retry 4711-1\n"
-        "  crema calls retry --context stripe");
+        "  crema calls retry --context {service}");
 
     auto& drop = add_change(group, "drop", "Move the matching calls to the dead letters");
     drop.footer(
         "Their aggregates get no result; to give them one, resolve the calls instead. An earlier attempt may have been executed.\n"
         "Examples:\n"
-        "  crema calls drop --context stripe --older-than 2d --dry-run");
+        "  crema calls drop --context {service} --older-than 2d --dry-run");
 
     auto& resolve = add_remote(group, "resolve", "Set the result of a call manually", [this] { return resolve_call(node(), args_.call); });
     resolve.add_option("ID", o.id, "Id of the call")->required();
@@ -586,7 +618,7 @@ class command_line {
         "service's records, resolve those that must not be sent, and then resume. It applies to all shards.\n"
         "Examples:\n"
         "  crema calls list\n"
-        "  crema calls resume --service stripe");
+        "  crema calls resume --service {service}");
     group.footer("Examples:\n  crema calls list\n  crema calls retry 4711-1\n  crema calls resolve --help\n  crema calls resume --help");
   }
 
@@ -612,11 +644,10 @@ class command_line {
     auto& c = add_remote(app_, "events", "Print the event stream of a running node", [this] { return print_events(node(), args_.events); });
     c.add_option("--from", args_.events.from, "The first offset, optionally prefixed with its history id: 0123456789abcdef-17");
     c.add_flag("--follow", args_.events.follow, "Keep printing new events");
-    c.add_option("--type", args_.events.type, "Only events of this type, such as PaymentApproved");
+    c.add_option("--type", args_.events.type, "Only events of this type");
     c.add_option("--context", args_.events.context, "Only events of this context");
     c.add_option("--id", args_.events.id, "Only events of the aggregate with this number");
-    c.footer(
-        "Examples:\n  crema events --follow\n  crema events --type CancelFailed --json | jq .\n  crema events --context order --id 11");
+    c.footer("Examples:\n  crema events --follow\n  crema events --type {event} --json | jq .\n  crema events --context {context} --id 1");
   }
 
   void add_export() {
@@ -641,11 +672,11 @@ class command_line {
     c.add_flag("--mermaid", args_.mermaid, "A sequence diagram of an aggregate, as Mermaid text");
     c.footer(
         "Examples:\n"
-        "  crema trace order/11\n"
-        "  crema trace {system}/order/11    on a node that serves every system\n"
+        "  crema trace {context}/1\n"
+        "  crema trace {system}/{context}/1    on a node that serves every system\n"
         "  crema trace 4bf92f3577b34da6a3ce929d0e0e4736    also works for a rejected request\n"
-        "  crema trace order/11 --mermaid > order-11.mmd\n"
-        "  crema trace order/11 --json | jq .steps[0]");
+        "  crema trace {context}/1 --mermaid > {context}-1.mmd\n"
+        "  crema trace {context}/1 --json | jq .steps[0]");
   }
 
   void add_verify() {
@@ -733,10 +764,10 @@ class command_line {
   void add_forget() {
     auto& c = add_remote(app_, "forget", "Erase a person's data on a running node or cluster", [this] {
       if (args_.list) return node().list("/actuator/erasures", "erasures", {"id", "requestedAt", "state"}, "There are no erasures.");
-      if (args_.subjects.empty()) throw usage_error("name the person, as in email=kim@example.com or order/1, or give --list");
+      if (args_.subjects.empty()) throw usage_error("name the person, as in FIELD=TEXT or CONTEXT/NUMBER, or give --list");
       return forget(node(), args_.subjects, args_.dry_run, args_.timeout, err_);
     });
-    auto* const subjects = c.add_option("SUBJECT", args_.subjects, "FIELD=TEXT of a personal field, or an aggregate such as order/1");
+    auto* const subjects = c.add_option("SUBJECT", args_.subjects, "FIELD=TEXT of a personal field, or an aggregate as CONTEXT/NUMBER");
     auto* const list = c.add_flag("--list", args_.list, "List the erasures and their progress")->excludes(subjects);
     c.add_flag("--dry-run", args_.dry_run, "Print the person's data as JSON, and erase nothing")->excludes(list);
     c.add_option("--timeout", args_.timeout, "How long to wait: 30s, 10m, 2h")->capture_default_str();
@@ -744,8 +775,8 @@ class command_line {
         "This cannot be undone. Amounts and books stay. Take a full backup afterwards: older ones still have the data.\n"
         "Exit code 0: the erasure is complete on all nodes. 1: no data matches, or the timeout expired.\n"
         "Examples:\n"
-        "  crema forget email=kim@example.com --dry-run >kim.json\n"
-        "  crema forget email=kim@example.com order/17\n"
+        "  crema forget {personal}=TEXT --dry-run >person.json\n"
+        "  crema forget {personal}=TEXT {context}/17\n"
         "  crema forget --list");
   }
 
@@ -760,7 +791,7 @@ class command_line {
         "  crema deadletters list\n"
         "  crema deadletters list 3    its whole error, with the stack trace of a crash\n"
         "  crema deadletters replay 3\n"
-        "  crema deadletters replay --context drink --error timeout --dry-run\n"
+        "  crema deadletters replay --context {other} --error timeout --dry-run\n"
         "  crema deadletters drop --older-than 30d");
   }
 
@@ -768,8 +799,9 @@ class command_line {
     auto& group = add_group("fault", "Inject, list and clear faults on a running node");
     auto& a = add_remote(group, "add", "Add a fault", [this] { return add_fault(node(), args_.fault, args_.shard); });
     auto& f = args_.fault;
-    a.add_option("TARGET", f.target,
-                 "payment, payment/17, payment/partition-3, payment/supervisor, 'order->payment', stripe/requests, journal, node, node/n2")
+    a.add_option(
+         "TARGET", f.target,
+         "CONTEXT, CONTEXT/17, CONTEXT/partition-3, CONTEXT/supervisor, 'SENDER->RECEIVER', SERVICE/requests, journal, node, node/n2")
         ->required();
     a.add_option(
          "--kind", f.kind,
@@ -785,11 +817,11 @@ class command_line {
     a.add_option("--note", f.note, "A note to show in the list of faults");
     a.add_option("--shard", args_.shard, "Affect only this shard; default: all shards");
     a.footer(
-        "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n"
-        "  crema fault add 'order->payment' --kind drop --rate 0.1\n  crema fault add payment/17 --kind throw --count 3\n"
-        "  crema fault add drink --kind block --delay 500\n  crema fault add drink/17 --kind loop --for 30s\n"
-        "  crema fault add drink/partition-3 --kind crash --count 2\n  crema fault add journal --kind slow --delay 50\n"
-        "  crema fault add stripe/responses --kind drop --count 1\n  crema fault add node --kind kill");
+        "Examples:\n  crema fault add {other} --kind slow --delay 400-620 --for 30s\n"
+        "  crema fault add '{context}->{other}' --kind drop --rate 0.1\n  crema fault add {other}/17 --kind throw --count 3\n"
+        "  crema fault add {other} --kind block --delay 500\n  crema fault add {other}/17 --kind loop --for 30s\n"
+        "  crema fault add {other}/partition-3 --kind crash --count 2\n  crema fault add journal --kind slow --delay 50\n"
+        "  crema fault add {service}/responses --kind drop --count 1\n  crema fault add node --kind kill");
     add_remote(group, "list", "List the faults and how often each fired", [this] {
       return node().list("/actuator/faults", "faults",
                          {"id", "shard", "target", "kind", "state", "fired", "rate", "count", "durationMs", "delayMinMs", "delayMaxMs",
@@ -802,7 +834,7 @@ class command_line {
     c.add_option("--shard", args_.shard, "Only in this shard; default: all shards");
     group.footer(
         "The node must run with faults.enabled. If it has an http.managementToken, give that with --token or CREMA_TOKEN.\n"
-        "Examples:\n  crema fault add payment --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");
+        "Examples:\n  crema fault add {other} --kind slow --delay 400-620 --for 30s\n  crema fault list\n  crema fault clear");
   }
 
   void add_config() {

@@ -35,7 +35,7 @@ void automatic_restore::restore(const std::stop_token& stop) try {
 }
 
 // Once the data are complete they get another name, so that the next start finishes moving them.
-void automatic_restore::fill_empty_directory(const process::signals& signals) {
+void automatic_restore::fill_empty_directory(const std::function<bool()>& is_cancelled) {
   const auto complete = work_ / "complete";
   if (has_been_used(parts_.directory) && !fs::exists(work_)) return;
   storage::make_private_directories(parts_.directory);
@@ -43,7 +43,7 @@ void automatic_restore::fill_empty_directory(const process::signals& signals) {
   if (!has_been_used(parts_.directory) && !fs::exists(complete)) {
     thread_ = std::jthread(std::bind_front(&automatic_restore::restore, this));
     while (has_restored_.wait_for(restore_poll_interval) != std::future_status::ready)
-      if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end) thread_.request_stop();
+      if (is_cancelled()) thread_.request_stop();
     if (has_restored_.get()) storage::rename_durably(restored_, complete);
   }
   std::error_code absent;

@@ -27,7 +27,7 @@ class automatic_restore {
   explicit automatic_restore(parts p) : parts_(std::move(p)) {}
 
   /// For a standalone node, before it opens its data. Does nothing if there are any. Throws std::runtime_error, also after a signal.
-  void fill_empty_directory(const process::signals& signals);
+  void fill_empty_directory(const std::function<bool()>& is_cancelled);
 
   /// For a node of a cluster, as cluster::host_settings::first_state. The first call begins the restore. Thread-safe.
   std::optional<std::filesystem::path> first_state(shard_id shard);

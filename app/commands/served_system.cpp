@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <cstdlib>
 #include <fstream>
 #include <iostream>
 #include <iterator>
@@ -13,7 +12,6 @@
 
 #include <crema/declaration.hpp>
 #include "actors/runtime/actor_threads.hpp"
-#include "app/cli/cli.hpp"
 #include "base/process/process.hpp"
 #include "base/telemetry/log.hpp"
 #include "base/text/program_name.hpp"
@@ -50,15 +48,13 @@ std::shared_ptr<storage::store> with_disk_faults(std::shared_ptr<storage::store>
   return storage::make_faulty_store(std::move(data), plan);
 }
 
-// Memory is ahead of the disk, so no more requests may be served. Exit now, and recover at the next start.
-[[noreturn]] void end_process(const std::string& system, const std::string& why) {
-  std::cerr << program_name() << ": the node of '" << system << "' stops: " << why << '\n';
-  telemetry::stop_logging();
-  std::_Exit(cli::failed);
+std::function<void(const std::string&)> failure_handler(const system_declaration& system, const shared_dependencies& shared) {
+  return [name = system.name, tell = shared.on_failure](const std::string& why) { tell("the node of '" + name + "' stops: " + why); };
 }
 
 // Logs the results of background flushes and of loading the filter.
-storage::node_store_options store_options_of(const config::node_settings& s, const system_declaration& system, bool must_exist) {
+storage::node_store_options store_options_of(const config::node_settings& s, const system_declaration& system, bool must_exist,
+                                             const shared_dependencies& shared) {
   auto o = s.store;
   o.state.must_exist = must_exist;
   o.log.new_log_id = process::random_number();
@@ -79,9 +75,9 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
   o.log.purge.on_error = [](const std::string& why) {
     telemetry::log(telemetry::level::error, "cannot update a file for the erasure of personal data", {{"reason", why}});
   };
-  o.log.on_failure = [&system](const std::string& why) {
+  o.log.on_failure = [fail = failure_handler(system, shared)](const std::string& why) {
     telemetry::log(telemetry::level::error, "the data file could not be written; the node stops and recovers from disk", {{"reason", why}});
-    end_process(system.name, why);
+    fail(why);
   };
   return o;
 }
@@ -290,7 +286,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   cluster::member_dependencies p;
   p.directory = directory_of(settings, system_prefix);
   p.cluster = settings.cluster;
-  p.store = store_options_of(settings, s.system, must_exist);
+  p.store = store_options_of(settings, s.system, must_exist, shared);
   p.runtime = runtime_settings_of(settings);
   p.node.system = &s.system;
   p.node.time = &shared.time;
@@ -299,7 +295,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   p.node.sink = s.adapters.sink;
   p.node.transport = s.services;
   p.node.kill_process = kill_this_process;
-  p.node.on_failure = [name = s.system.name](const std::string& why) { end_process(name, why); };
+  p.node.on_failure = failure_handler(s.system, shared);
   p.node.threads = std::make_shared<actors::actor_threads>(s.system, p.runtime.threads, p.cluster.shards);
   if (!is_standalone || p.cluster.shards > 1) p.env = cluster::make_system_environment(p.node.threads->journals);
   p.version = CREMA_VERSION;
@@ -313,10 +309,10 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
 }
 
 // Verifies suspect data before they are served.
-void check_before_serving(served_system& s, const process::signals& signals) {
+void check_before_serving(served_system& s, const std::function<bool()>& is_cancelled) {
   auto* const alone = dynamic_cast<cluster::standalone_node*>(s.runs.get());
   const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
-    if (signals.wait_for(std::chrono::milliseconds(0)) == process::request::end)
+    if (is_cancelled())
       throw storage::storage_error(storage::storage_errc::stopped, "stopped before verification finished; start the node again");
     storage::progress_to_stderr(what, per_mille);
   };
@@ -345,7 +341,7 @@ served_system::served_system(const config::values& v, system_declaration declare
   if (!settings.backup.url.empty() && settings.backup.auto_restore && !must_exist) {
     restore = std::make_unique<automatic_restore>(automatic_restore::parts{shared.systems, v, system.name, folder_in_backup(system_prefix),
                                                                            std::filesystem::path(settings.data_directory) / system_prefix});
-    if (settings.cluster.node.empty()) std::exchange(restore, nullptr)->fill_empty_directory(shared.signals);
+    if (settings.cluster.node.empty()) std::exchange(restore, nullptr)->fill_empty_directory(shared.is_cancelled);
   }
   runs = deploy(*this, system_prefix, must_exist, shared);
   backup = backup_of(*this, system_prefix, shared.time);
@@ -370,7 +366,7 @@ served_systems::served_systems(std::vector<system_declaration> systems, bool wit
   for (auto& system : systems) {
     const auto name = system.name;
     check_before_serving(all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared),
-                         shared.signals);
+                         shared.is_cancelled);
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,7 +19,6 @@
 #include "app/commands/automatic_restore.hpp"
 #include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
-#include "base/process/process.hpp"
 #include "base/telemetry/metrics.hpp"
 #include "base/telemetry/time_series.hpp"
 #include "base/telemetry/trace.hpp"
@@ -36,7 +36,8 @@ struct shared_dependencies {
   client_source client;
   std::shared_ptr<tls::certificate_expiries> expiries;
   const system_catalog& systems;
-  const process::signals& signals;
+  std::function<bool()> is_cancelled;                  ///< asked during the long parts of a start
+  std::function<void(const std::string&)> on_failure;  ///< a system cannot go on, since its memory is ahead of its disk; any thread
 };
 
 struct served_system {
@@ -61,8 +62,8 @@ struct served_system {
 };
 
 struct served_systems {
-  /// `with_prefixes`: as for --all. Locks their directories, restores into empty ones and verifies suspect data, which may take long; a
-  /// signal aborts it. Throws storage::storage_error.
+  /// `with_prefixes`: as for --all. Locks their directories, restores into empty ones and verifies suspect data, which may take long.
+  /// Throws storage::storage_error.
   served_systems(std::vector<system_declaration> systems, bool with_prefixes, const config::values& v, const shared_dependencies& shared);
 
   void start();

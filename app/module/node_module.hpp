@@ -72,7 +72,8 @@ class module_task {
 
   /// The number of file descriptors that it may need.
   virtual std::size_t descriptors_max() const { return 0; }
-  /// The HTTP server has begun to listen. Browsers on this machine reach the first system at `url`.
+  /// The HTTP server has begun to listen. Browsers on this machine reach the first system at `url`, which is empty if the
+  /// node has no HTTP port.
   virtual void on_listening(const std::string& /*url*/) {}
   /// Its background work, for health and the alert. Called on any thread until on_stopped(), and must not block.
   virtual std::vector<telemetry::duty> duties() const { return {}; }

@@ -134,6 +134,16 @@ std::optional<std::chrono::milliseconds> watchdog_limit() {
 
 void notify_watchdog() { ::sd_notify(keep_environment, "WATCHDOG=1"); }
 
+// SIGURG asks a stuck thread for its stack.
+blocked_signals::blocked_signals() noexcept {
+  sigset_t blocked;
+  sigfillset(&blocked);
+  for (const int own : {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPROF, SIGSEGV, SIGSYS, SIGTRAP, SIGURG}) sigdelset(&blocked, own);
+  pthread_sigmask(SIG_SETMASK, &blocked, &before_);
+}
+
+blocked_signals::~blocked_signals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
 signals::signals() {
   sigemptyset(&set_);
   for (const int s : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set_, s);

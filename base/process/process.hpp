@@ -54,6 +54,19 @@ void notify_service_manager(phase now, const std::string& status);
 std::optional<std::chrono::milliseconds> watchdog_limit();
 void notify_watchdog();
 
+/// Threads that are started while it exists leave the process's signals to other threads, and get write errors instead of SIGPIPE and
+/// SIGXFSZ. No handler changes.
+class blocked_signals {
+ public:
+  blocked_signals() noexcept;
+  blocked_signals(const blocked_signals&) = delete;
+  blocked_signals& operator=(const blocked_signals&) = delete;
+  ~blocked_signals();
+
+ private:
+  sigset_t before_{};
+};
+
 /// What a signal asks for.
 enum class request {
   end,     ///< SIGTERM, SIGINT

@@ -34,14 +34,8 @@ struct exit_guard {
 
 watched_thread::watched_thread(const std::string& name, const worker_pool* pool) : pool_(pool), id_(::gettid()) {
   name_thread(name);
-  static std::once_flag has_handler;
-  std::call_once(has_handler, [] {
-    stack_trace::prepare();
-    struct sigaction action = {};
-    action.sa_handler = on_stack_request;
-    action.sa_flags = SA_RESTART | SA_ONSTACK;
-    ::sigaction(stack_request_signal, &action, nullptr);
-  });
+  static std::once_flag is_prepared;
+  std::call_once(is_prepared, stack_trace::prepare);
   thread_local const exit_guard guard;
   if (stack_t existing{}; ::sigaltstack(nullptr, &existing) == 0 && existing.ss_flags == SS_DISABLE) {  // a sanitizer has its own
     signal_stack_.resize(signal_stack_bytes);
@@ -92,9 +86,21 @@ void watched_thread::on_stack_request(int /*signal*/) {
   errno = saved_errno;
 }
 
+// The signal is taken only once a step is stuck, and not from a program that uses it.
+void watched_thread::request_stack() const {
+  struct sigaction action = {};
+  ::sigaction(stack_request_signal, nullptr, &action);
+  if (action.sa_handler != SIG_DFL && action.sa_handler != SIG_IGN && action.sa_handler != on_stack_request) return;
+  action = {};
+  action.sa_handler = on_stack_request;
+  action.sa_flags = SA_RESTART | SA_ONSTACK;
+  ::sigaction(stack_request_signal, &action, nullptr);
+  ::pthread_kill(handle_, stack_request_signal);
+}
+
 std::optional<stuck_step> watched_thread::describe_step() {
   const auto number = seen_ / next_step;
-  if (std::exchange(asked_step_, number) != number) ::pthread_kill(handle_, stack_request_signal);
+  if (std::exchange(asked_step_, number) != number) request_stack();
   if (!description_ && captured_step_ == number) description_ = stuck_step::of(captured_label_, captured_stack_.lines());
   if (description_) description_->age = step_age_;
   return description_;

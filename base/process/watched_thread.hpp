@@ -89,6 +89,7 @@ class watched_thread {
     if ((state_.fetch_add(by, std::memory_order_acq_rel) & abandoned) != 0) park();
   }
   [[noreturn]] void park() noexcept;
+  void request_stack() const;
   static void on_stack_request(int signal);
 
   std::atomic<std::uint64_t> state_{0};

@@ -55,15 +55,16 @@ template <class Stays>
 std::string percent_encoded(std::string_view text, Stays stays) {
   std::string out;
   out.reserve(text.size());
-  for (const char c : text) {
-    if (stays(static_cast<unsigned char>(c))) {
-      out += c;
-    } else {
-      constexpr std::string_view digits = "0123456789ABCDEF";
-      (out += '%') += digits[static_cast<unsigned char>(c) >> 4U];
-      out += digits[static_cast<unsigned char>(c) & 15U];
-    }
+  std::size_t copied = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const auto c = static_cast<unsigned char>(text[at]);
+    if (stays(c)) continue;
+    constexpr std::string_view digits = "0123456789ABCDEF";
+    const char escape[] = {'%', digits[c >> 4U], digits[c & 15U]};
+    out.append(text.substr(copied, at - copied)).append(escape, sizeof escape);
+    copied = at + 1;
   }
+  out.append(text.substr(copied));
   return out;
 }
 /// Letters, digits and "-._~", which need no percent-encoding.

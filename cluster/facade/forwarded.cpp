@@ -126,7 +126,7 @@ stored_row read_stored_row(wire::reader& in, const record_type& type) {
 void put_page_query(std::string& out, const page_query& q, const system_declaration& system) {
   const auto& r = q.request;
   const auto& resource = resource_of(system, q.from);
-  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short, r.sort.size());
+  encoder{out}(resource.id.view, resource.id.id, r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short, r.key, r.sort.size());
   for (const auto& key : r.sort) {
     const auto by = key.field ? to_number(resource.row->fields.at(*key.field).id) + 2U : key.by_creation ? 1U : 0U;
     wire::put_varint(out, 2 * by + (key.descending ? 1U : 0U));
@@ -148,7 +148,7 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   q.from = read_collection(in, system);
   const auto& resource = resource_of(system, q.from);
   auto& r = q.request;
-  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short);
+  decoder{in}(r.offset, r.limit, r.count_limit, r.scan_limit, r.may_be_short, r.key);
   for (auto left = in.varint(); left > 0; --left) {
     const auto key = in.varint();
     r.sort.push_back(

@@ -18,6 +18,7 @@
 #include "cluster/facade/merged_page.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "core/health.hpp"
+#include "core/row_lookup.hpp"
 #include "core/row_order.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/maintenance/shard_set.hpp"
@@ -336,7 +337,15 @@ result<page> shard_router::merged(collection_ref from, const finder_declaration*
   return added_page(system().views[from.index], request, all.count, parts_.rows_max, source);
 }
 
-result<page> shard_router::list(collection_ref from, const page_request& request) const { return merged(from, nullptr, {}, request); }
+result<page> shard_router::list(collection_ref from, const page_request& request) const {
+  if (request.key.empty()) return merged(from, nullptr, {}, request);
+  const auto all = shards_for(scope_of_key(system(), from, request.key));
+  for (auto shard = all.first; shard < all.end(); ++shard) {
+    if (is_down(shard)) return unavailable(shard);
+    if (auto found = shards_[shard]->list(from, request); !found || !found->end.empty()) return found;
+  }
+  return page();
+}
 
 result<page> shard_router::find(collection_ref from, const finder_declaration& finder, const std::vector<scalar>& arguments,
                                 const page_request& request) const {

@@ -44,7 +44,7 @@ struct host_dependencies : host_settings {
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
   /// `on_failure`: called on any thread if the actors stop by themselves, also through loss of leadership.
   std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
-  /// Called on any thread after a fatal error. It must end the process, because no commit will return.
+  /// Called on any thread after a fatal error. It must end the node, because no commit will return.
   std::function<void(const std::string& why)> on_failure;
 };
 

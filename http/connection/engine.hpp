@@ -90,7 +90,7 @@ class engine : public std::enable_shared_from_this<engine> {
  public:
   engine(server_settings s, const std::vector<mounted>& systems, telemetry::metrics& m, issuer_transport to_issuer);
 
-  void start(std::optional<int> inherited_socket);
+  void start(bool listens, std::optional<int> inherited_socket);
   void announce_end();
   void drain(std::function<void()> done);
   void stop();

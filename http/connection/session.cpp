@@ -340,7 +340,8 @@ bool session::reads_rows() const {
   const auto changes_row = [&] {
     return request_.verb == method::post ? at_->item_in(request_).has_value() : request_.verb != method::options;
   };
-  const bool reads = is_reading(request_.verb) || (looks_first && changes_row());
+  const bool reads =
+      is_reading(request_.verb) || (looks_first && changes_row()) || (request_.verb != method::options && at_->key_in(request_));
   return reads && at_->reads_data(request_);
 }
 

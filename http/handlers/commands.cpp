@@ -1,7 +1,5 @@
 // Write requests: maps a request to its command and preconditions, and the outcome to a response. Rows are read only to check a
 // precondition or permission, or to explain a failed precondition.
-#include <xxhash.h>
-
 #include <algorithm>
 #include <boost/container/static_vector.hpp>
 #include <chrono>
@@ -9,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text/text.hpp"
-#include "core/codec.hpp"
 #include "core/customer_principal.hpp"
+#include "core/idempotency.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
@@ -76,88 +74,12 @@ verb verb_of(method m) noexcept {
   }
 }
 
-// A request may be repeated after an upgrade, so its fingerprint must not depend on the order of the declaration.
-std::vector<const field_spec*> by_stored_name(const field_list& fields) {
-  std::vector<const field_spec*> all;
-  all.reserve(fields.size());
-  for (const auto& f : fields) all.push_back(&f);
-  std::ranges::sort(all, {}, &field_spec::stored_name);
-  return all;
-}
-
-void add_value(std::string& asked, const field_spec& f, const scalar& s);
-
-// `defaults`: an object with the fields that a request without any has. Null: they have their stored defaults.
-void add_fields(std::string& asked, const field_list& fields, const void* object, const void* defaults) {
-  for (const auto* const f : by_stored_name(fields)) {
-    const auto s = f->get(object);
-    if (s == (defaults != nullptr ? f->get(defaults) : f->stored_default)) continue;
-    wire::put_bytes(asked, f->stored_name);
-    add_value(asked, *f, s);
-  }
-  wire::put_bytes(asked, {});
-}
-
-void add_value(std::string& asked, const field_spec& f, const scalar& s) {
-  wire::put_varint(asked, s.index());
-  if (const auto* const position = std::get_if<std::int64_t>(&s); position != nullptr && f.kind == field_kind::literal)
-    return wire::put_varint(asked, to_number(stored_id_of(f, *position)));
-  const auto* const inner = std::get_if<nested>(&s);
-  if (inner == nullptr) return wire::put_bytes(asked, ordered_key(s));
-  if (f.kind == field_kind::record) return add_fields(asked, f.parts, inner->object, nullptr);
-  wire::put_varint(asked, inner->size());
-  for (std::size_t i = 0; i < inner->size(); ++i) add_value(asked, f.parts.front(), f.parts.front().get(inner->holder_at(i)));
-}
-
-void add_unkept_texts(std::string& asked, const field_list& fields, const json_node& object);
-
-void add_unkept_texts(std::string& asked, const field_spec& f, const json_node& sent) {
-  if (f.keep != nullptr) wire::put_bytes(asked, sent.text);
-  if (f.kind == field_kind::record) add_unkept_texts(asked, f.parts, sent);
-  if (f.kind == field_kind::list)
-    for (const auto& item : sent.items) add_unkept_texts(asked, f.parts.front(), item);
-}
-
-void add_unkept_texts(std::string& asked, const field_list& fields, const json_node& object) {
-  for (const auto* const f : by_stored_name(fields)) {
-    if (f->keep == nullptr && !f->has_parts()) continue;
-    auto names = f->aliases;
-    names.push_back(f->name);
-    for (const auto name : names)
-      if (const auto* const at = object.find(name)) add_unkept_texts(asked, *f, *at);
-  }
-}
-
-// A canonical form of the command, independent of member order, number formatting and explicit defaults. For a string that is not stored as
-// sent, it also includes the original.
-std::string what_is_asked(const command_request& command, const json_node& body) {
-  std::string asked;
-  const auto& type = command.command.type();
-  wire::put_bytes(asked, type.stored_name);
-  wire::put_varint(asked, command.id.value_or(0));
-  add_fields(asked, type.fields, command.command.data(), type.has_former_default ? type.make_request().get() : nullptr);
-  add_unkept_texts(asked, type.fields, body);
-  return asked;
-}
-
-bool is_usable_key(std::string_view key) {
-  return !key.empty() && key.size() <= 255 && std::all_of(key.begin(), key.end(), [](char c) { return c >= ' ' && c <= '~'; });
-}
-
-decltype(idempotency_key::key) digest_of(std::string_view text, std::uint64_t seed) {
-  decltype(idempotency_key::key) digest;
-  XXH128_canonical_t canonical;
-  XXH128_canonicalFromHash(&canonical, XXH3_128bits_withSeed(text.data(), text.size(), seed));
-  std::copy(std::begin(canonical.digest), std::end(canonical.digest), digest.begin());
-  return digest;
-}
-
 std::optional<problem> take_idempotency_key(const request& r, const json_node& body, command_request& command) {
   if (!r.has_idempotency_key) return std::nullopt;
   if (r.idempotency_key_repeats) return bad_parameter("Idempotency-Key", "one header is expected, and there are several.");
-  if (!is_usable_key(r.idempotency_key)) return bad_parameter("Idempotency-Key", "1 to 255 printable ASCII characters are expected.");
-  const auto asked = what_is_asked(command, body);
-  command.idempotency = idempotency_key{.key = digest_of(r.idempotency_key, 0), .fingerprint = XXH3_64bits(asked.data(), asked.size())};
+  if (!is_usable_idempotency_key(r.idempotency_key))
+    return bad_parameter("Idempotency-Key", std::string(usable_idempotency_key) + " are expected.");
+  command.idempotency = idempotency_key_of(r.idempotency_key, command, body);
   return std::nullopt;
 }
 
@@ -259,11 +181,6 @@ std::optional<problem> take_request(const site& s, const resource_entry& entry, 
   return r.if_none_match.empty() ? std::nullopt : take_if_none_match(s, entry, r, command);
 }
 
-// Binds the key to the principal, since another principal may use the same key for a different request.
-void keep_key_for(std::string_view principal, idempotency_key& key) {
-  key.key = digest_of({reinterpret_cast<const char*>(key.key.data()), key.key.size()}, XXH3_64bits(principal.data(), principal.size()));
-}
-
 // Why a resource that has not changed does not meet the conditions of `r`; empty: it has changed. `present`: its version.
 std::string why_unmet(const request& r, std::uint64_t present, version_scope scope) {
   const auto names_present = [&](const std::optional<tag_list>& sent, bool weak) {
@@ -328,7 +245,7 @@ action plan_command(const site& s, const call& c, const resource_entry& entry, s
   if (!refused) refused = authorize_command(s, c, entry, *chosen, command);
   if (refused && (!id || !command.idempotency)) return render(*refused, c.r);
   if (refused) command.expected_version = nobodys_version;
-  if (c.requester && command.idempotency) keep_key_for(identity::stable_name_of(*c.requester), *command.idempotency);
+  if (c.requester && command.idempotency) bind_to_principal(*command.idempotency, identity::stable_name_of(*c.requester));
   // Later states are only for a client that may read the resource.
   auto wait_s = refused ? 0 : wait_s_of(s, c.r, entry);
   if (wait_s > 0 && !id && !is_visible_to(s, c, entry, {0, 0, command.command})) wait_s = 0;

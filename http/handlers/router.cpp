@@ -1,12 +1,14 @@
 #include "http/handlers/router.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
 #include "base/text/text.hpp"
 #include "core/health.hpp"
 #include "core/microservices.hpp"
+#include "core/row_lookup.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 
@@ -22,6 +24,24 @@ bool is_plain_prefix(std::string_view prefix) {
 
 response options_of_server() { return {200, {}, {}, allow_lines("GET, HEAD, OPTIONS, POST, PUT, PATCH, DELETE")}; }
 
+bool names_key(const resource_entry& entry, std::span<const std::string> path) {
+  return path.size() > 2 && path[1] == "key" && has_keys(*entry.system, entry.ref);
+}
+
+action handle_resource(const site& s, const call_ptr& c, const resource_entry& entry);
+
+// A sender who may not see every row must not learn whether a key exists. So an unknown key stands for an unknown number.
+action handle_by_key(const site& s, const call_ptr& c, const resource_entry& entry) {
+  constexpr std::uint64_t unused_number = std::numeric_limits<std::int64_t>::max();
+  const bool looks_up = c->r.verb != method::options;
+  const auto id = looks_up ? number_of_key(s.facade, entry.ref, (*c)[2]) : std::nullopt;
+  if (!id && looks_up && may_read_all(*c, entry)) return on_route(entry.item_route, render(no_such_resource(), c->r));
+  const auto by_number = std::make_shared<call>(*c);
+  auto& segments = by_number->target.segments;
+  *segments.erase(segments.begin() + static_cast<std::ptrdiff_t>(c->depth) + 1) = std::to_string(id.value_or(unused_number));
+  return handle_resource(s, by_number, entry);
+}
+
 action handle_resource(const site& s, const call_ptr& c, const resource_entry& entry) {
   const auto& r = c->r;
   if (c->size() == 1) {
@@ -30,6 +50,7 @@ action handle_resource(const site& s, const call_ptr& c, const resource_entry& e
     return on_route(entry.collection_route, refused ? std::move(*refused) : read_collection(s, c, entry));
   }
   if ((*c)[1] == "search") return read_search(s, c, entry);
+  if (names_key(entry, c->segments())) return handle_by_key(s, c, entry);
   const auto id = parse_id((*c)[1]);
   if (id && c->size() == 2) {
     if (auto refused = reject_method(r, entry.item_allow)) return on_route(entry.item_route, std::move(*refused));
@@ -180,12 +201,21 @@ query_scope site::reads_of(const stored_session& session) const { return {settin
 
 query_scope site::reads_of(const request& r) const {
   if (const auto named = item_in(r)) return {named->of, named->id};
+  if (const auto by_key = key_in(r)) return *by_key;
   const auto path = r.path().substr(prefix.size());
   if (const auto* const entry = path.empty() ? nullptr : table.find(path.substr(1, path.find('/', 1) - 1))) return {entry->ref};
   const auto target = path == "/events" ? parse_target(r.target) : std::nullopt;
   const auto* const named = target ? target->parameter("context") : nullptr;
   const auto* const context = named != nullptr ? facade.system().find_context(*named) : nullptr;
   return context != nullptr ? query_scope{collection_ref{false, context->index}} : query_scope{};
+}
+
+std::optional<query_scope> site::key_in(const request& r) const {
+  const auto target = std::ranges::count(r.path(), '/') > 2 ? parse_target(r.target) : std::nullopt;
+  if (!target || target->segments.size() <= depth) return std::nullopt;
+  const auto path = std::span(target->segments).subspan(depth);
+  const auto* const entry = table.find(path[0]);
+  return entry != nullptr && names_key(*entry, path) ? std::optional(scope_of_key(facade.system(), entry->ref, path[2])) : std::nullopt;
 }
 
 std::optional<site::item> site::item_in(const request& r) const {

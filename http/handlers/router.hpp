@@ -180,6 +180,8 @@ struct site {
   };
   /// Parses "/orders/17" and its subpaths. Returns nullopt if the request may need more than that item.
   std::optional<item> item_in(const request& r) const;
+  /// For "/stocks/key/A-17" and its subpaths: what the lookup of the key reads.
+  std::optional<query_scope> key_in(const request& r) const;
   /// The collection that the path is in, and its row if that is all which the request needs.
   query_scope reads_of(const request& r) const;
   query_scope reads_of(const stored_session& session) const;

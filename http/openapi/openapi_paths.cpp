@@ -267,6 +267,16 @@ void add_links(json& document, const system_declaration& system, json& created, 
   }
 }
 
+// The same operations as by number.
+void add_paths_by_key(json& paths, const resource_declaration& r) {
+  const auto key = parameter("path", "key", true, {{"type", "string"}, {"minLength", 1}}, "The key of the resource.");
+  std::vector<std::string> below{""};
+  for (const auto& v : r.verbs)
+    if (v.on == verb::action) below.push_back("/" + v.action);
+  for (const auto& end : below)
+    paths["/" + r.collection + "/key/{key}" + end] = with(paths["/" + r.collection + "/{id}" + end], "parameters", json::array({key}));
+}
+
 void add_collection(json& document, const system_declaration& system, const resource_declaration& r, const char* description) {
   add_tag(document, r.collection, description);
   auto& schemas = document["components"]["schemas"];
@@ -706,6 +716,10 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& c : system.contexts)
     if (c.resource) add_anonymous_access(document, *c.resource, settings);
   for (const auto& v : system.views) add_anonymous_access(document, v.resource, settings);
+  for (const auto& c : system.contexts)
+    if (c.key_of) add_paths_by_key(document["paths"], *c.resource);
+  for (const auto& v : system.views)
+    if (v.key_finder) add_paths_by_key(document["paths"], v.resource);
   add_documents(document, system);
   add_session(document);
   add_operations(document, rows, settings);

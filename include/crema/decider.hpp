@@ -45,7 +45,7 @@ namespace crema {
 using setting_value = std::variant<bool, std::int64_t, std::string>;
 using system_settings = std::map<std::string, setting_value, std::less<>>;
 
-/// One aggregate of a context that is declared as reference data.
+/// A row and its number, such as an aggregate of a context that is declared as reference data.
 struct reference_row {
   std::uint64_t id = 0;
   value state;
@@ -260,7 +260,8 @@ outcome record_event(From&&... from) {
 }
 
 /// Succeeds without a change, for example for a duplicate command. Steps that partners took for this decision are undone.
-/// Return it for a timer or a policy's command that no longer applies: a rejection would make that a dead letter.
+/// Return it for a timer or a policy's command that no longer applies. A rejection makes that a dead letter, unless its sender has
+/// context_builder::on_rejected.
 inline outcome nothing() { return {}; }
 
 /// Records a transition to `next`, unless the aggregate already has that status or does not exist. Use it for messages and undos, which may
@@ -300,9 +301,12 @@ ask_builder<true, true> ask_each(const Range& items, MakeAsk make_ask) {
 }
 
 /// The default evolve: copies the event's fields into the state. Write an overload for an event that needs more than that, or that shares
-/// no field with the state.
+/// no field with the state. Declare it in the event's header: build() refuses an overload that the declaration does not see.
 template <record State, record Event>
-requires(State::parts::template any_in<Event>) void evolve(State& s, const Event& e) { State::parts::copy_parts(s, s, e); }
+requires(State::parts::template any_in<Event>) detail::fields_copied evolve(State& s, const Event& e) {
+  State::parts::copy_parts(s, s, e);
+  return {};
+}
 
 namespace detail {
 /// Converts to the event's parts, but not to the event itself. Detects an evolve overload that takes only a part.

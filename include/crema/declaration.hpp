@@ -63,6 +63,13 @@ struct event_handler {
   void (*evolve)(void* state, const void* event) = nullptr;
 };
 
+/// See context_builder::on_rejected.
+struct rejection_handler {
+  const record_type* type = nullptr;
+  const record_type* answer = nullptr;
+  std::function<value(const void* command, const rejection&)> make;
+};
+
 /// A search over one collection: equality on all of `fields`, in order; with `up_to` the last one is an upper bound (inclusive).
 struct finder_declaration {
   std::string name;                 ///< "findByCustomerId"
@@ -164,14 +171,17 @@ struct context_declaration {
   std::function<bool(const system_settings&)> used_when;  ///< empty: always
   std::uint32_t version = 1;                              ///< of `evolve` and `archived`: see context_builder::version
   std::optional<parent_declaration> parent;               ///< set: each of `placed_commands` creates a child
-  std::vector<std::pair<const record_type*, std::size_t>> ignored_fields;  ///< an event and a position in it: see context_builder::ignores
-  microservice_position microservice;                                      ///< set by the deployment. An external service belongs to all
+  std::vector<rejection_handler> rejections;
+  microservice_position microservice;  ///< set by the deployment. An external service belongs to all
 
   bool creates_child(const record_type& command) const noexcept;
+  /// Whether it gives new aggregates their numbers. Otherwise they have a key, or the number that a message names.
+  bool allocates_numbers() const noexcept;
   /// Evaluates `used_when`, or the service's own condition for an external service.
   bool is_used(const system_settings& settings) const;
   const command_handler* handler_of(const record_type& command) const noexcept;
   const event_handler* evolver_of(const record_type& event) const noexcept;
+  const rejection_handler* rejection_handler_of(const record_type& command) const noexcept;
   bool may_ask(const record_type& command) const noexcept;
   /// The action that offers this command, if it is not possible in this state; else nullptr.
   const verb_declaration* impossible_action(const record_type& command, const void* present) const;
@@ -247,7 +257,9 @@ class row_store {
   virtual void erase(std::uint64_t id) = 0;
   virtual std::uint64_t next_id() = 0;  ///< 1, 2, 3 …
   /// The row with the highest number that the finder matches; empty if there is none.
-  virtual value last(std::string_view finder, const std::vector<scalar>& arguments) = 0;
+  virtual reference_row last(std::string_view finder, const std::vector<scalar>& arguments) = 0;
+  /// The row with this key. If there is none: the number 0, and a new row that has the key.
+  virtual reference_row with_key(std::string_view key);
   /// `change` gets the row, or an empty value, and returns the new row.
   virtual void upsert(std::uint64_t id, const std::function<value(const value&)>& change) { put(id, change(get(id))); }
 };
@@ -265,7 +277,7 @@ class rows {
   void append(Row row) { put(next_id(), std::move(row)); }
   void erase(std::integral auto id) { store_->erase(number(id)); }
   std::optional<Row> last(std::string_view finder, const std::vector<scalar>& arguments) const {
-    return row_in(store_->last(finder, arguments));
+    return row_in(store_->last(finder, arguments).state);
   }
   /// Changes the row, or a new one with its fields' defaults: for rows to which several contexts contribute, in whatever order.
   /// In a view that adds up, `change` always gets a new row, which is then added to the stored one.
@@ -284,6 +296,27 @@ class rows {
       change(*row);
       put(id, std::move(*row));
     }
+  }
+
+  // The same by key, in a view with keyed_by(). A new row has its key, and gets the next number.
+
+  std::optional<Row> get(std::string_view key) const {
+    const auto found = store_->with_key(key);
+    return found.id == 0 ? std::nullopt : row_in(found.state);
+  }
+  void erase(std::string_view key) {
+    if (const auto found = store_->with_key(key); found.id != 0) erase(found.id);
+  }
+  template <std::invocable<Row&> Change>
+  void upsert(std::string_view key, Change change) {
+    const auto found = store_->with_key(key);
+    auto row = *found.state.template as<Row>();
+    change(row);
+    put(found.id != 0 ? found.id : store_->next_id(), std::move(row));
+  }
+  template <std::invocable<Row&> Change>
+  void update(std::string_view key, Change change) {
+    if (const auto found = store_->with_key(key); found.id != 0) update(found.id, std::move(change));
   }
 
  private:
@@ -317,7 +350,8 @@ struct view_declaration {
   std::uint32_t version = 1;              ///< of the projections' logic: see view_builder::version
   std::optional<std::uint16_t> source{};  ///< set: it stores no rows, and reads those of this context (view_builder::selects_from)
   std::optional<placement_declaration> placement{};
-  microservice_position microservice{};  ///< that has its rows; set by the deployment
+  microservice_position microservice{};     ///< that has its rows; set by the deployment
+  std::optional<std::size_t> key_finder{};  ///< the position of the finder whose one field is the key (view_builder::keyed_by)
 
   /// Whether each shard has a part of each row.
   bool adds_up() const noexcept { return placement && placement->kind == placement_kind::adds_up; }

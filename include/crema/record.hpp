@@ -45,6 +45,7 @@
 
 #include <crema/builder_log.hpp>
 #include <crema/decimal.hpp>
+#include <crema/evolve_probe.hpp>
 #include <crema/literal.hpp>
 #include <crema/object_ptr.hpp>
 #include <crema/stored_id.hpp>
@@ -691,6 +692,7 @@ struct removed_fields {
 template <fixed_string Name, class... Part>
 struct named : facts<Part...> {
   static constexpr std::string_view type_name{Name.text, sizeof Name.text - 1};
+  using evolve_probe = std::integral_constant<void (*)(), &detail::probe_evolve<named>>;
 };
 
 // These aliases document a record's role. They all name the same template.

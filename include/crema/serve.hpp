@@ -2,8 +2,9 @@
 //
 //   int main(int argc, char** argv) { return crema::serve(argc, argv, {.name = "tickets", .systems = {tickets::declaration}}); }
 //
-// The program has the commands serve, verify, backup, restore, trace and all others that `--help` lists. Build it with the CMake function
-// crema_add_program, which links the engine, the chosen modules, the allocator and the browser pages.
+// To run a node beside other code, see node.hpp. The program has the commands serve, verify, backup, restore, trace and all others that
+// `--help` lists. Build it with the CMake function crema_add_program, which links the engine, the chosen modules, the allocator and the
+// browser pages.
 #pragma once
 
 #include <functional>

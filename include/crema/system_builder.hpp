@@ -207,11 +207,13 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     (self().events.push_back(handler_of<Event>()), ...);
     return *this;
   }
-  /// Declares that `evolve` does not use this field of the event for the state's field of the same name. build() refuses that otherwise,
-  /// because it usually means that a new field was forgotten in `evolve`.
-  template <record Event, class Member>
-  context_builder& ignores(Member member) {
-    self().ignored_fields.emplace_back(&type_of<Event>(), detail::position_of<Event>(member));
+  /// If the rule of its receiver rejects a Command that one of these aggregates has told, that aggregate gets an Answer, and there is no
+  /// dead letter. make(const Command&, const rejection&) → Answer. The receiver records no event.
+  template <record Command, record Answer, class Make>
+  context_builder& on_rejected(Make make) {
+    self().rejections.push_back({&type_of<Command>(), &type_of<Answer>(), [make](const void* c, const rejection& why) {
+                                   return value::of_result<Answer>([&] { return make(*static_cast<const Command*>(c), why); });
+                                 }});
     return *this;
   }
   /// An erasure cancels the named timers of a person's aggregates. Exempt those that end a process, such as the expiry of a payment.
@@ -268,7 +270,8 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   }
 
   /// Addresses aggregates by a key computed from the command (for a sale: customer and month), instead of the sender's number. List
-  /// every command that a request, a policy, an ask, a schedule or a webhook sends. Calls add up. A command with an empty key is rejected.
+  /// every command that on_create(), a policy, an ask, a schedule or a webhook sends. Calls add up. A command with an empty key is
+  /// rejected. An aggregate then also has the URL /COLLECTION/key/KEY.
   template <record... Command, class Key>
   requires(sizeof...(Command) > 0) context_builder& keyed_by(Key key) {
     (self().keyed_commands.push_back(&type_of<Command>()), ...);
@@ -352,7 +355,14 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return decide(*static_cast<const State*>(s), *static_cast<const Command*>(c), g);
   }
   template <record Event>
-  static event_handler handler_of() {
+  event_handler handler_of() {
+    if constexpr (requires(State & s, const Event& e) {
+                    typename Event::named;
+                    { evolve(s, e) } -> std::same_as<detail::fields_copied>;
+                  })
+      if (detail::has_own_evolve<State, typename Event::named>)
+        this->report("would not use the evolve of '" + std::string(Event::type_name) +
+                     "' that another file has; declare it in the header of the event");
     return {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
   }
   // The state has the member too, so the home of an existing aggregate can be computed.
@@ -396,6 +406,15 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
                                     apply(all, *static_cast<const Event*>(e), m);
                                   }});
     return *this;
+  }
+
+  /// Gives each row a unique key, which is this text. Projections can then address a row by its key, and it has the URL
+  /// /COLLECTION/key/KEY and the finder findByKey. The view has no placement, or placed_by() with the same member.
+  template <class Facts>
+  view_builder& keyed_by(std::string Facts::*key) {
+    this->once("keyed_by");
+    self().key_finder = resource().finders.size();
+    return this->finder("findByKey", key);
   }
 
   // Each shard projects its own events. So a view needs one of these six placements, also with one shard (docs/views.md). A projection

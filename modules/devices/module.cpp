@@ -12,7 +12,7 @@ class owner_link_task final : public module_task {
   owner_link_task(process_parts::system served, bool always) : served_(served), always_(always) {}
 
   void on_listening(const std::string& url) override {
-    printer_ = start_printing_owner_link(*served_.facade, *served_.settings, url, always_);
+    if (!url.empty()) printer_ = start_printing_owner_link(*served_.facade, *served_.settings, url, always_);
   }
   void on_draining() override { printer_ = {}; }
 

@@ -189,12 +189,32 @@ void with_nodes(const request_ptr& r) {
   });
 }
 
-std::set<std::string> asked_topics(const request& r) {
+// 16 bytes, the same on every node. As in Kafka, a topic whose offsets begin anew has another id: here, after a restore.
+std::string topic_id(const request& r, const feed::topic& t) {
+  const auto history = r.at.events.systems()[t.system].facade->history();
+  const std::array halves{placement_hash(history) | 1U, placement_hash(t.name + "/" + t.key)};
+  std::string id;
+  for (const auto half : halves)
+    for (unsigned shift = 64; shift > 0;) id += static_cast<char>(half >> (shift -= 8));
+  return id;
+}
+
+// A topic is asked for by its name, or else by its id. Adds an answer to `unknown` for each id that no readable topic has.
+std::set<std::string> asked_topics(const request& r, tree& unknown) {
   std::set<std::string> names;
+  const auto& all = r.at.events.topics().all();
   const auto& asked = r.body["topics"];
-  for (const auto& t : asked) names.insert(text_at(t, "name"));
+  for (const auto& t : asked) {
+    const auto has_id = [&](const feed::topic& known) { return topic_id(r, known) == text_at(t, "topic_id") && may_read(r, known); };
+    if (!text_at(t, "name").empty() || r.version < 12)
+      names.insert(text_at(t, "name"));
+    else if (const auto found = std::ranges::find_if(all, has_id); found != all.end())
+      names.insert(found->name);
+    else
+      unknown.push_back({{"error_code", error::unknown_topic_id}, {"name", nullptr}, {"topic_id", t["topic_id"]}});
+  }
   if (asked.is_null() || (r.version == 0 && asked.empty()))
-    for (const auto& t : r.at.events.topics().all())
+    for (const auto& t : all)
       if (may_read(r, t)) names.insert(t.name);
   return names;
 }
@@ -225,7 +245,7 @@ void handle_metadata(request& r, const node_list& nodes) {
     const auto* const leader = leader_of(nodes, shard);
     return (leader != nullptr ? *leader : nodes.front()).id();
   };
-  for (const auto& name : asked_topics(r)) {
+  for (const auto& name : asked_topics(r, topics)) {
     const auto found = find_topic(r, name);
     tree partitions;
     for (std::uint32_t p = 0; found.is != nullptr && p < found.is->partitions(); ++p) {
@@ -233,6 +253,7 @@ void handle_metadata(request& r, const node_list& nodes) {
       partitions.emplace_back(replicas.at(shard)).update({{"partition_index", p}, {"leader_id", serving(shard)}});
     }
     topics.push_back({{"error_code", found.why}, {"name", name}, {"partitions", std::move(partitions)}});
+    if (found.is != nullptr) topics.back()["topic_id"] = topic_id(r, *found.is);
   }
   r.answer({{"brokers", std::move(brokers)},
             {"cluster_id", r.at.events.systems().front().facade->history()},
@@ -348,7 +369,7 @@ constexpr known_request known_requests[] = {
     {"Produce", 0, 3, 9, produce},  // librdkafka reads nothing unless this is listed
     {"Fetch", 1, 4, 12, fetch},
     {"ListOffsets", 2, 1, 6, list_offsets},
-    {"Metadata", 3, 0, 9, with_nodes<handle_metadata>},
+    {"Metadata", 3, 0, 12, with_nodes<handle_metadata>},
     {"OffsetCommit", 8, 2, 8, offset_commit},
     {"OffsetFetch", 9, 1, 8, offset_fetch},
     {"FindCoordinator", 10, 0, 4, with_nodes<handle_coordinator>},

@@ -53,6 +53,7 @@ enum class error : std::int16_t {
   sasl_authentication_failed = 58,
   fetch_session_id_not_found = 70,
   group_subscribed_to_topic = 86,
+  unknown_topic_id = 100,
 };
 
 /// What all connections share.

@@ -380,7 +380,7 @@ class view_table final : public row_store {
     highest_ = std::max(highest_, id);
   }
 
-  value last(std::string_view name, const std::vector<scalar>& arguments) override {
+  reference_row last(std::string_view name, const std::vector<scalar>& arguments) override {
     const auto& finders = view_.resource.finders;
     const auto finder = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == name; });
     if (finder == finders.end()) throw std::logic_error("view '" + view_.name + "' has no finder '" + std::string(name) + "'");
@@ -391,7 +391,7 @@ class view_table final : public row_store {
     auto at = last_ids_.find(key);
     if (at == last_ids_.end() && has_all_last_ids_) return {};
     if (at == last_ids_.end()) at = last_ids_.emplace(key, last_stored(*finder, arguments)).first;
-    return at->second == 0 ? value{} : get(at->second);
+    return at->second == 0 ? reference_row{} : reference_row{at->second, get(at->second)};
   }
 
   // Writes what was changed, within the transaction that is open.

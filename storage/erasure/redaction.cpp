@@ -48,7 +48,7 @@ class projection_probe {
     void put(std::uint64_t id, value row) override { all[id] = std::move(row); }
     void erase(std::uint64_t id) override { all.erase(id); }
     std::uint64_t next_id() override { return ++last_id; }
-    value last(std::string_view, const std::vector<scalar>&) override { return {}; }
+    reference_row last(std::string_view, const std::vector<scalar>&) override { return {}; }
 
     view_rows all;
     std::uint64_t last_id = 0;

@@ -232,6 +232,8 @@ struct journal_record {
 
   /// True for a filler record, which belongs to no aggregate. Sequences before it may have been skipped to catch up with other shards.
   bool skips() const noexcept { return events.empty() && subject.id == 0 && subject.key.empty(); }
+  /// Whether the subject's number counts as allocated. A message that recorded nothing may have named any number.
+  bool proves_number() const noexcept { return version > 0 || !subject.key.empty(); }
   /// Sequence numbers the record takes up.
   std::uint64_t width() const noexcept { return events.empty() ? 1 : events.size(); }
   /// The place in the outbox of this step's own hold.

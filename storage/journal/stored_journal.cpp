@@ -216,6 +216,14 @@ const raw_record* record_finder::find(std::uint64_t sequence) {
 
 std::uint64_t next_sequence(const snapshot& s) { return read_number(s, table::meta, next_sequence_key()).value_or(1); }
 
+address read_address(const snapshot& s, const context_declaration& context, std::uint64_t id, const type_catalog& types) {
+  const auto row = s.get(table::state, row_key(context.resource->id, id));
+  if (!row) return {context.index, 0, {}};
+  const auto last = read_record(s, decode_row_header(*row).sequence, types);
+  if (!last) throw decode_error("the last record of " + context.name + " " + std::to_string(id) + " is missing");
+  return last->subject;
+}
+
 std::shared_ptr<journal_record> read_record(const snapshot& s, std::uint64_t sequence, const type_catalog& types) {
   journal_reader at(s, sequence);
   const auto r = at.next();
@@ -362,7 +370,8 @@ class journal_writer::batch {
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
     if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, context), arrivals_value(r.messages.back().first_id));
     // The number of the aggregate that began the conversation counts as allocated, too: a failed chain left records under it.
-    for (const auto* a : {&r.subject, &r.correlation}) note_allocated(*a);
+    note_allocated(r.correlation);
+    if (r.proves_number()) note_allocated(r.subject);
     for (const auto& m : r.messages)
       if (log_.child_commands_.contains(&m.payload.type())) note_allocated(m.to);
     if (r.held && r.held->asker) note_remote_hold(*r.held);

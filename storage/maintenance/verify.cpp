@@ -133,7 +133,8 @@ class log_check {
       in_.fault(place_of(r) + (r.sequence > next_ ? " comes after a gap: the record at offset " + std::to_string(next_) + " is missing."
                                                   : " begins within the record before it."));
     next_ = std::max(next_, r.sequence + r.width());
-    for (const auto* a : {&r.subject, &r.correlation}) highest_[a->context] = std::max(highest_[a->context], a->id);
+    for (const auto* a : {r.proves_number() ? &r.subject : &r.correlation, &r.correlation})
+      highest_[a->context] = std::max(highest_[a->context], a->id);
     put(r);
     consume(r);
   }

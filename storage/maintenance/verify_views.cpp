@@ -52,7 +52,7 @@ class expected_rows final : public row_store {
   void erase(std::uint64_t id) override { put(id, {}); }
   std::uint64_t next_id() override { return last_number_ = view_.next_row_number(last_number_, place_); }
 
-  value last(std::string_view name, const std::vector<scalar>& arguments) override {
+  reference_row last(std::string_view name, const std::vector<scalar>& arguments) override {
     const auto declared = std::ranges::find(resource_.finders, name, &finder_declaration::name);
     if (declared == resource_.finders.end()) throw std::logic_error("view '" + view_.name + "' has no finder '" + std::string(name) + "'");
     const auto finder = static_cast<std::size_t>(declared - resource_.finders.begin());
@@ -66,7 +66,7 @@ class expected_rows final : public row_store {
       key = std::max(key, last_matched(finder, prefix, matched_end));
     if (const auto id = implicit_candidate(*declared, *resource_.row, arguments); id && has_implicit_entry(*declared, *id, get(*id)))
       key = std::max(key, prefix + number_key(*id));
-    return key.empty() ? value() : get(tail_number(key));
+    return key.empty() ? reference_row{} : reference_row{tail_number(key), get(tail_number(key))};
   }
 
   std::size_t changes() const noexcept { return changed_.size(); }

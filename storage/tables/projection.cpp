@@ -39,7 +39,7 @@ namespace crema::storage {
       const process::engine_call from_step;
       return all.next_id();
     }
-    value last(std::string_view finder, const std::vector<scalar>& arguments) override {
+    reference_row last(std::string_view finder, const std::vector<scalar>& arguments) override {
       const process::engine_call from_step;
       return all.last(finder, arguments);
     }
@@ -202,7 +202,9 @@ class projection::overlay final {
     void put(std::uint64_t id, value row) override { all_.put(view_, id, std::move(row)); }
     void erase(std::uint64_t id) override { all_.put(view_, id, {}); }
     std::uint64_t next_id() override { return all_.next_id(view_); }
-    value last(std::string_view finder, const std::vector<scalar>& arguments) override { return all_.last(view_, finder, arguments); }
+    reference_row last(std::string_view finder, const std::vector<scalar>& arguments) override {
+      return all_.last(view_, finder, arguments);
+    }
 
    private:
     overlay& all_;
@@ -239,14 +241,10 @@ class projection::overlay final {
     std::size_t position = 0;  // among the finders of its view
   };
 
-  struct last_row {
-    std::uint64_t id = 0;  // 0: there is none
-    value row;
-  };
   struct text_hash : std::hash<std::string_view> {
     using is_transparent = void;
   };
-  using last_rows = boost::unordered_flat_map<std::string, last_row, text_hash, std::equal_to<>>;
+  using last_rows = boost::unordered_flat_map<std::string, reference_row, text_hash, std::equal_to<>>;
   static constexpr std::size_t remembered_max = 16384;  // some 6 MB; then all are forgotten
 
   // The result is valid until the next call.
@@ -340,21 +338,21 @@ class projection::overlay final {
     return stored ? std::move(stored->row) : value();
   }
 
-  value last(const view_declaration& view, std::string_view finder, const std::vector<scalar>& arguments) {
+  reference_row last(const view_declaration& view, std::string_view finder, const std::vector<scalar>& arguments) {
     const auto& finders = view.resource.finders;
     const auto at = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
     if (at == finders.end()) throw std::logic_error("view '" + view.name + "' has no finder '" + std::string(finder) + "'");
     const asked_finder asked{{'v', view.resource.id.id, at->id}, static_cast<std::size_t>(at - finders.begin())};
     const auto& owner = asked.owner;
     auto prefix = index_prefix(view.resource, asked.position, arguments);
-    if (const auto known = last_rows_.find(prefix); known != last_rows_.end()) return known->second.row;
+    if (const auto known = last_rows_.find(prefix); known != last_rows_.end()) return known->second;
 
     if (!is_asked(owner))
       if (const auto index = read_build_state(*snapshot_, finder_of(owner)); index && index->phase != build_phase::complete)
         throw finder_unfinished(view);
     update_index(asked);
     const auto key = std::max(last_in_overlay(prefix), last_on_disk(prefix));
-    auto found = key.empty() ? last_row{} : last_row{tail_number(key), peek(view, tail_number(key))};
+    auto found = key.empty() ? reference_row{} : reference_row{tail_number(key), peek(view, tail_number(key))};
     if (const auto id = implicit_candidate(*at, *view.resource.row, arguments); id > found.id)
       if (auto row = peek(view, *id); has_implicit_entry(*at, *id, row)) found = {*id, std::move(row)};
     // A Bloom filter miss is cheap to repeat. put() maintains cached results only for lookups with all arguments, and for rows with one
@@ -363,7 +361,7 @@ class projection::overlay final {
       if (last_rows_.size() == remembered_max) last_rows_.clear();
       last_rows_.emplace(std::move(prefix), found);
     }
-    return found.row;
+    return found;
   }
 
   std::string last_in_overlay(const std::string& prefix) const {

@@ -22,7 +22,7 @@ class map_rows : public row_store {
   void put(std::uint64_t id, value row) override { rows_[id] = std::move(row); }
   void erase(std::uint64_t id) override { rows_.erase(id); }
   std::uint64_t next_id() override { return ++last_; }
-  value last(std::string_view finder, const std::vector<scalar>& arguments) override {
+  reference_row last(std::string_view finder, const std::vector<scalar>& arguments) override {
     const auto& finders = resource_.finders;
     const auto chosen = std::find_if(finders.begin(), finders.end(), [&](const auto& f) { return f.name == finder; });
     if (chosen == finders.end()) throw std::logic_error("no finder '" + std::string(finder) + "'");  // any thread may ask
@@ -30,7 +30,7 @@ class map_rows : public row_store {
       bool found = true;
       for (std::size_t i = 0; i < arguments.size(); ++i)
         found = found && resource_.row->fields[chosen->fields[i]].get(at->second.data()) == arguments[i];
-      if (found) return at->second;
+      if (found) return {at->first, at->second};
     }
     return {};
   }

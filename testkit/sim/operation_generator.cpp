@@ -44,6 +44,14 @@ std::optional<std::uint64_t> some_number(const std::vector<std::string>& collect
   return known.some(from->first, random);
 }
 
+// nullopt: none is known to offer the action.
+std::optional<std::uint64_t> number_offering(const std::string& collection, const std::string& action, const client_knowledge& known,
+                                             testing::rng& random) {
+  const auto found = known.offering.find({collection, action});
+  if (found == known.offering.end() || found->second.empty()) return std::nullopt;
+  return *std::next(found->second.begin(), static_cast<std::ptrdiff_t>(random.below(found->second.size())));
+}
+
 // Staff, or any role with a grant for the operation.
 void choose_sender(client_operation& w, const resource_declaration& resource, const verb_declaration& v, testing::rng& random) {
   std::vector<const grant_declaration*> grants{nullptr};
@@ -81,9 +89,17 @@ client_operation operation_generator::operator()(testing::rng&, const client_kno
   auto random = rng_of_operation(seed_, position);
   const route* chosen = nullptr;
   std::optional<std::uint64_t> number;
-  for (int tries = 0; tries < 8 && !number; ++tries) {  // for one whose aggregate exists
+  // Most clients follow links, so that they reach the end of a flow. The others also try what a state does not offer.
+  const bool follows_links = !random.one_in(6);
+  for (int tries = 0; tries < 16 && !number; ++tries) {  // for one whose aggregate exists
     chosen = &routes_[random.below(routes_.size())];
-    number = chosen->verb->on == verb::create ? 0 : some_number(chosen->numbered_by, known, random);
+    const auto& [resource, v, numbered_by] = *chosen;
+    if (follows_links && v->on == verb::action) number = number_offering(resource->collection, v->action, known, random);
+    if (number) break;
+    if (!follows_links || !v->is_possible)
+      number = v->on == verb::create ? 0 : some_number(numbered_by, known, random);
+    else if (random.one_in(8))  // policies and timers change states, and make aggregates
+      return {http::method::get, "/" + resource->collection + "?sort=id,desc&size=20"};
   }
   const auto* const resource = chosen->resource;
   const auto* const declared = chosen->verb;

@@ -92,6 +92,7 @@ asked& simulated_clients::begin(const client_operation& w) {
     if (known != versions_.end() && known->second > 0 && random_.one_in(6)) a.if_match = known->second;
     if (w.verb == method::remove) versions_[w.path] = 0;
   }
+  if (!is_read(w.verb) && w.path.find('/', 1) != std::string::npos) forget_links(resource_path(w.path));
   known_.asked = asked_.size();
   return a;
 }
@@ -139,6 +140,7 @@ bool simulated_clients::hear(std::int64_t now_ms) {
     if (problem.value("outcome", "") == "not-done") ++a.refused;
     a.last_problem = problem.value("detail", "");
   }
+  if (workload_.follows_links && r.status < 300 && r.body.find("\"_links\"") != std::string::npos) note_links(json::parse(r.body));
   if (is_read(a.verb))
     check_reading(p, a, r);
   else if (r.status < 300)
@@ -149,6 +151,25 @@ bool simulated_clients::hear(std::int64_t now_ms) {
   p.x.reset();
   if (!again) p.asking.reset();
   return true;
+}
+
+void simulated_clients::forget_links(const std::string& path) {
+  for (auto& [action, numbers] : known_.offering)
+    if (action.first == collection_of(path)) numbers.erase(number_at_end(path));
+}
+
+// Of a resource, or of each in a page.
+void simulated_clients::note_links(const json& body) {
+  if (body.contains("_embedded")) {
+    for (const auto& resource : body["_embedded"].front()) note_links(resource);
+    return;
+  }
+  const auto self = body["_links"]["self"].value("href", "");
+  const auto path = self.substr(std::min(self.size(), self.find('/', self.find("//") + 2)));
+  if (std::ranges::count(path, '/') != 2) return;
+  forget_links(path);
+  for (const auto& [name, link] : body["_links"].items())
+    if (link["href"] == self + "/" + name) known_.offering[{collection_of(path), name}].insert(number_at_end(path));
 }
 
 // The statuses that a correct client may receive.

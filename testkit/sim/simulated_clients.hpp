@@ -53,6 +53,8 @@ class simulated_clients {
   void sign(asked& a, const client_operation& w) const;
   client_operation random_read(person& p);
   client_operation search_for(person& p, const asked& made);
+  void forget_links(const std::string& path);
+  void note_links(const nlohmann::json& body);
   void expect_usual(const person& p, const asked& a, const http::response& r);
   void expect_events(const person& p, const asked& a, const http::response& r);
   void take_grant(asked& a, const http::response& r);

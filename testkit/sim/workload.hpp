@@ -8,6 +8,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,8 @@ struct client_operation {
 /// The clients' shared knowledge: the numbers of created aggregates by collection, and the request count.
 struct client_knowledge {
   std::map<std::string, std::vector<std::uint64_t>> made;
+  /// By collection and action: the aggregates whose last response had that link. A change that is under way takes them out.
+  std::map<std::pair<std::string, std::string>, std::set<std::uint64_t>> offering;
   std::size_t asked = 0;
   std::size_t operation_count = 0;  ///< of those, the ones that the workload's `next` has made
 
@@ -67,7 +70,8 @@ struct workload {
   bool refusal_may_be_one_event = false;
   /// A workload with services must set `timers_run_for`.
   fake_factories services = {};
-  bool uses_tokens = false;  ///< the nodes require a token
+  bool follows_links = false;  ///< the clients keep client_knowledge::offering
+  bool uses_tokens = false;    ///< the nodes require a token
 };
 
 }  // namespace crema::sim

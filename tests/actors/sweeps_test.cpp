@@ -152,6 +152,27 @@ TEST_CASE("sweeps: a sweep waits for a finder that is being built") {
   for (std::uint64_t id = 1; id <= 20; ++id) CHECK(n.row<box>("box", id)->told == 1);
 }
 
+TEST_CASE("sweeps: a sweep whose arguments an upgrade has changed is a dead letter, whose replay begins anew") {
+  auto before = std::make_unique<stepped_node>(warehouse(), small_pages());
+  before->run_until_idle();
+  REQUIRE_FALSE(before->ask("box", {}, compose<make_box>(shelf{"blue"})).refused);
+  const auto sent = before->send("inventory", {}, compose<begin_inventory>(shelf{"any"}));
+  while (!sent->done()) REQUIRE(before->step());
+  const auto disk = before->disk();
+  before.reset();
+  stepped_node n(warehouse([](policy_builder<inventory_begun> p) { p.tell_all<count_box>("findByColour", "blue"); }), small_pages(), disk);
+  n.advance(1s);
+  CHECK_THAT(overdue_duties(n), Catch::Contains("sweeps/box: The sweep 'count_box' has ended early"));
+  n.crash();
+  n.advance(1s);
+  CHECK(n.rows_in(storage::table::deadletters) == 1);
+  CHECK(n.row<box>("box", 1)->told == 0);
+  n.node().change_backlog({backlog::dead_letters, backlog_action::retry}, [](const auto&) {});
+  n.advance(1s);
+  CHECK(n.rows_in(storage::table::deadletters) == 0);
+  CHECK(n.row<box>("box", 1)->told == 1);
+}
+
 TEST_CASE("sweeps: a mistake in the declaration is named") {
   using builder = policy_builder<inventory_begun>;
   CHECK_THROWS_WITH(warehouse([](builder p) { p.tell_all<count_box>("findAll"); }), Catch::Contains("needs a finder 'findAll' of 'box'"));

@@ -4,6 +4,8 @@
 #include <catch2/catch.hpp>
 #include <stdexcept>
 
+#include "tests/core/unseen_evolve.hpp"
+
 namespace crema::declaration_test {
 
 using Catch::Contains;
@@ -38,8 +40,6 @@ struct bill : state<"bill", sum> {};
 struct charge : command<"charge", sum> {};
 struct charged : event<"charged", sum> {};
 struct spilled : event<"spilled"> {};  // no context records it
-struct pot : state<"pot", size, price> {};
-struct refilled : event<"refilled", size, price> {};
 struct ticket : state<"ticket", numbered> {};
 struct false_bill : state<"bill"> {};  // takes the name of another type
 
@@ -59,7 +59,6 @@ result<outcome> decide(const bill&, const charge&, const given&) { return nothin
 result<outcome> decide(const false_bill&, const charge&, const given&) { return nothing(); }
 void evolve(cup& s, const poured& e) { s.size = e.size; }
 void evolve(bill& s, const charged& e) { s.sum = e.sum; }
-void evolve(pot& s, const refilled& e) { s.size = e.size; }  // and forgets the price
 
 /// A valid system.
 void add_cup(system_builder& b) {
@@ -68,7 +67,7 @@ void add_cup(system_builder& b) {
 void add_bill(system_builder& b) { b.context<bill>("bill", "bill", "bills").handles<charge>(); }
 
 struct pages : row_store {
-  value last(std::string_view, const std::vector<scalar>&) override { return {}; }
+  reference_row last(std::string_view, const std::vector<scalar>&) override { return {}; }
   value get(std::uint64_t id) override { return kept.contains(id) ? kept[id] : value{}; }
   void put(std::uint64_t id, value row) override { kept[id] = std::move(row); }
   void erase(std::uint64_t id) override { kept.erase(id); }
@@ -243,15 +242,14 @@ TEST_CASE("declaration: a verb for a command that the context does not handle") 
   CHECK_THROWS_WITH(std::move(b).build(), Contains("'cup' offers 'pour' but does not handle it"));
 }
 
-TEST_CASE("declaration: an evolve that loses a field which state and event share") {
-  system_builder b("teahouse");
-  b.context<pot>("pot", "pot", "pots").records<refilled>();
-  CHECK_THROWS_WITH(std::move(b).build(), Contains("the evolve of 'pot' loses 'price' of 'refilled'") && Contains(".ignores<"));
-  system_builder intended("teahouse"), other_field("teahouse");
-  intended.context<pot>("pot", "pot", "pots").records<refilled>().ignores<refilled>(&refilled::price);
-  CHECK_NOTHROW(std::move(intended).build());
-  other_field.context<pot>("pot", "pot", "pots").records<refilled>().ignores<refilled>(&refilled::size).ignores<poured>(&poured::size);
-  CHECK_THROWS_WITH(std::move(other_field).build(), Contains("loses 'price'") && Contains("'poured' in ignores"));
+TEST_CASE("declaration: an evolve that only another file has is not replaced by the default") {
+  using unseen_evolve::added;
+  system_builder unseen("store"), by_default("store");
+  unseen.context<unseen_evolve::shelf>("shelf", "shelf", "shelves").records<added>();
+  CHECK_THROWS_WITH(std::move(unseen).build(), Contains("would not use the evolve of 'Added'"));
+  by_default.context<unseen_evolve::shelf>("shelf", "shelf", "shelves").records<unseen_evolve::counted>();
+  by_default.context<unseen_evolve::crate>("crate", "crate", "crates").records<added>();
+  CHECK_NOTHROW(std::move(by_default).build());
 }
 
 TEST_CASE("declaration: a policy that sends a command without a handler") {

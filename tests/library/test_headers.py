@@ -25,7 +25,7 @@ def foreign_files_of(installed):
     return lambda header: {file for file in included_by(header, include, "-M") - standard if not file.startswith(f"{include}/crema/")}
 
 
-@pytest.mark.parametrize("header", HEADERS)
+@pytest.mark.parametrize("header", [header for header in HEADERS if header != "crema/caf.hpp"])
 def test_a_public_header_needs_only_the_standard_library(foreign_files_of, header):
     assert foreign_files_of(header) == set()
 

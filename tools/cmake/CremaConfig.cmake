@@ -2,6 +2,7 @@
 #   Crema::crema        the public headers and their implementation; link the library of your system to it
 #   Crema::testing      the test kit; for test programs only, as it replaces the C library's file calls
 #   crema_add_program   makes the program (crema_add_program.cmake); it links Crema::serve and Crema::pages
+#   crema_link_node     links the same into your own executable
 
 include(${CMAKE_CURRENT_LIST_DIR}/crema_add_program.cmake)
 

@@ -13,6 +13,17 @@ function(crema_add_program name)
     message(FATAL_ERROR "Usage: crema_add_program(${name} SOURCES <file>... [MODULES <module>...] [PAGES <directory>...])")
   endif()
   add_executable(${name} ${arg_SOURCES})
+  crema_link_node(${name} MODULES ${arg_MODULES} PAGES ${arg_PAGES})
+endfunction()
+
+# crema_link_node(<target> [MODULES <module>...] [PAGES <directory>...])
+#
+# The same for an executable that exists already, and starts a crema::node (<crema/node.hpp>). Call it in the target's directory.
+function(crema_link_node name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "MODULES;PAGES")
+  if(arg_UNPARSED_ARGUMENTS)
+    message(FATAL_ERROR "Usage: crema_link_node(${name} [MODULES <module>...] [PAGES <directory>...])")
+  endif()
   target_link_libraries(${name} PRIVATE Crema::serve)
   target_link_options(${name} PRIVATE LINKER:-z,relro,-z,now LINKER:--gc-sections)  # the Rust code of all modules is one object
   _crema_link_modules(${name} ${arg_MODULES})

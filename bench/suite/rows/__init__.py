@@ -1,11 +1,12 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, count, cpu, crossing, curve, finder, get, growth,
+from suite.rows import (access, again, author, backup, before, build, busy, cluster, connections, copy, count, cpu, crossing, curve, embedded, finder, get, growth,
                         inflight, instances, isolation, kafka, messages, microservices, outage, overload, pages, paid, post, profile, query, reconcile,
                         restore, rival, scale, scan, single, stored, strangers, subscriptions, waiting)
 
 ROWS = {
     "post": post.measure,
+    "embedded": embedded.measure,
     "again": again.measure,
     "busy": busy.measure,
     "single": single.measure,

@@ -1,5 +1,5 @@
 // The rules of an invoice. It is charged at once. A declined charge is retried after 1, 3 and 7 more days, or earlier if the customer
-// asks. The fourth decline writes it off.
+// asks. The fourth decline writes it off. After a cancellation, only the customer can have it charged again.
 #include "invoice.hpp"
 
 namespace domain {
@@ -14,6 +14,13 @@ result<outcome> decide(const invoice& s, const retry_charge&, const given&) {
   return record_event<charge_retried>(status{invoice_status::charging}).cancelling_timer("retry").then_call<charge>(s);
 }
 
+// A charge that is under way cannot be taken back.
+result<outcome> decide(const invoice& s, const stop_retries&, const given&) {
+  if (s.status != invoice_status::charging && s.status != invoice_status::past_due) return nothing();
+  const auto next = s.status == invoice_status::past_due ? invoice_status::uncollectible : s.status;
+  return record_event<retries_stopped>(is_final{true}, status{next}).cancelling_timer("retry");
+}
+
 result<outcome> decide(const invoice& s, const note_charge&, const given&) {
   return s.status == invoice_status::charging ? record_event<invoice_paid>(s, status{invoice_status::paid}) : nothing();
 }
@@ -22,7 +29,8 @@ result<outcome> decide(const invoice& s, const note_decline&, const given&) {
   constexpr int retry_days[] = {1, 3, 7};
   if (s.status != invoice_status::charging) return nothing();
   const declines so_far{s.declines + 1};
-  if (s.declines > std::ssize(retry_days)) return record_event<charge_declined>(so_far, status{invoice_status::uncollectible});
+  if (s.is_final || s.declines > std::ssize(retry_days))
+    return record_event<charge_declined>(so_far, status{invoice_status::uncollectible});
   if (s.declines == std::ssize(retry_days)) return record_event<invoice_written_off>(s, so_far, status{invoice_status::uncollectible});
   return record_event<charge_declined>(so_far, status{invoice_status::past_due})
       .then_after("retry", std::chrono::days(retry_days[s.declines]), retry_charge{});

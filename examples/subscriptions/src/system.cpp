@@ -22,7 +22,6 @@ system_declaration declare() {
       .version(2)
       .handles<subscribe, renew, note_payment, pause_subscription, resume_subscription, cancel_subscription>()
       .records<subscribed, period_began, payment_received, paused, resumed, canceled>()
-      .ignores<payment_received>(&payment_received::price)  // what an invoice cost does not set the subscription's price
       .on_create<subscribe>()
       .on_action<pause_subscription>("pause", &subscription::is_active)
       .on_action<resume_subscription>("resume", &subscription::is_paused)
@@ -32,8 +31,8 @@ system_declaration declare() {
 
   s.context<invoice>("invoice", "invoice", "invoices")
       .child_of<issue_invoice>("subscription", &invoice::subscription_id)
-      .handles<issue_invoice, retry_charge, note_charge, note_decline, note_no_answer, inquire, note_dispute>()
-      .records<invoice_issued, charge_declined, charge_retried, invoice_written_off, invoice_paid, invoice_disputed>()
+      .handles<issue_invoice, retry_charge, stop_retries, note_charge, note_decline, note_no_answer, inquire, note_dispute>()
+      .records<invoice_issued, charge_declined, charge_retried, retries_stopped, invoice_written_off, invoice_paid, invoice_disputed>()
       .on_action<retry_charge>("retry", &invoice::is_unpaid)
       .finder("findBySubscriptionId", &invoice::subscription_id)
       .finder("findByEmail", &invoice::email)
@@ -42,6 +41,9 @@ system_declaration declare() {
   s.whenever<period_began>().tell<issue_invoice>(number_as<subscription_id>);
   s.whenever<invoice_paid>().tell<note_payment>().at(&invoice_paid::subscription_id);
   s.whenever<invoice_written_off>().tell<pause_subscription>().at(&invoice_written_off::subscription_id);
+  s.whenever<canceled>().tell_all<stop_retries>(
+      [](const canceled&, const event_meta& m) { return compose<stop_retries>(subscription_id{m.number()}); }, "findBySubscriptionId",
+      &stop_retries::subscription_id);
 
   auto api = s.external("gateway", "http://127.0.0.1:8090");
   api.call<charge>(gateway::make_charge, gateway::read_result).repeatable_for(std::chrono::hours(23)).if_unknown<note_no_answer>();

@@ -94,6 +94,24 @@ void customers_see_only_their_own_invoices() {
   expect_equal(node.request_with("", "GET", "/invoices/1").status, 401);
 }
 
+void a_cancellation_stops_the_retries() {
+  test_node node(declare());
+  bool answers = true;
+  node.answer_calls("gateway", [&](const http_request&) {
+    return answers ? std::optional(http_response{200, {}, write_json(gateway::charge_result{false})}) : std::nullopt;
+  });
+  node.create(monthly);
+  node.send(node.create(in_berlin("declined@example.com")), cancel_subscription{});
+  answers = false;
+  node.send(node.create(in_berlin("undecided@example.com")), cancel_subscription{});
+  answers = true;
+  node.advance(1h);
+  const auto calls = node.calls_to("gateway").size();
+  node.advance(std::chrono::days(40));
+  expect_equal(node.calls_to("gateway").size(), calls);
+  for (const auto& [id, i] : node.rows<invoice>()) expect(i.status == invoice_status::uncollectible, "the invoice stays unpaid");
+}
+
 void three_years() {
   test_node node(first_release(), {.start = utc(20270131)});
   ledger bank;
@@ -190,6 +208,7 @@ int main(int argc, char** argv) {
                        {"rule: an outdated renewal bills nothing", an_outdated_renewal_bills_nothing},
                        {"rule: a short pause gives no free month", a_short_pause_gives_no_free_month},
                        {"node: customers see only their own invoices", customers_see_only_their_own_invoices},
+                       {"node: a cancellation stops the retries", a_cancellation_stops_the_retries},
                        {"node: three years, with faults and a change of evolve", three_years},
                        {"simulation: one node, with one shard or three", simulate},
                    });

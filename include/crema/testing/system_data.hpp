@@ -4,7 +4,6 @@
 // An unknown type, collection or finder throws a `failure` that lists the known ones.
 #pragma once
 
-#include <concepts>
 #include <cstdint>
 #include <initializer_list>
 #include <map>
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
+#include <crema/system_client.hpp>
 #include <crema/testing/expect.hpp>
 
 namespace crema {
@@ -24,14 +24,6 @@ class system_facade;
 namespace crema::testing {
 
 class virtual_node;
-
-/// An argument of a finder, as written in a URL: "Paid", "2021-05-05", 7.
-struct finder_argument {
-  finder_argument(std::string is) : text(std::move(is)) {}              // NOLINT(google-explicit-constructor)
-  finder_argument(const char* is) : text(is) {}                         // NOLINT(google-explicit-constructor)
-  finder_argument(std::integral auto is) : text(std::to_string(is)) {}  // NOLINT(google-explicit-constructor)
-  std::string text;
-};
 
 /// An event, and the number of the aggregate that recorded it.
 template <class Event>

@@ -57,6 +57,10 @@ class test_node final : public system_data {
   result<std::uint64_t> try_create(const any_record& command, call_site where = call_site());
   result<std::uint64_t> try_send(std::uint64_t id, const any_record& command, call_site where = call_site());
 
+  /// The calls of node::client(), in virtual time. A future is ready, and a callback has run, when its call returns. Subscriptions run
+  /// in the test's thread, during each call of this node, and go on after a restart. An event that was not acknowledged needs advance().
+  system_client client();
+
   /// One request to the HTTP API, without a socket or a token: request("POST", "/orders", R"({"seat": 7})").
   http_response request(std::string_view method, std::string_view target, std::string_view json_body = {}, call_site where = call_site());
 

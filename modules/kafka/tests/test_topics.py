@@ -8,7 +8,7 @@ import struct
 import time
 
 import pytest
-from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer
+from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer, TopicCollection
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from crema import REPOSITORY, nothing_under_way, order_body, run, wait_until
@@ -139,6 +139,22 @@ def test_each_limit_holds_at_its_edge(make_node):
     assert [first.commit(name, "cafeteria") for name in ("b" * 255, "b" * 256)] == [KafkaError.POLICY_VIOLATION, KafkaError.INVALID_GROUP_ID]
     assert [first.ask(3, 1, array(text("t" * (n - Wire.HEADER_BYTES - 6)))) is None for n in (1024, 1025)] == [False, True]
     assert [second.ask(3, 1, array(*[text("t")] * n)) is None for n in (16, 17)] == [False, True]
+
+
+def test_each_topic_has_an_id_that_outlasts_a_restart_and_finds_it(make_node):
+    node = make_node(listening())
+
+    def ids():
+        admin = AdminClient({"bootstrap.servers": address_of(node)})
+        found = admin.describe_topics(TopicCollection(["cafeteria", "cafeteria.order"])).values()
+        return [struct.pack(">qq", id.get_most_significant_bits(), id.get_least_significant_bits()) for id in (t.result(20).topic_id for t in found)]
+
+    whole, orders = ids()
+    assert len({whole, orders, bytes(16)}) == 3
+    node.restart()
+    assert ids() == [whole, orders]
+    found, unknown = (Wire(node).ask(3, 12, b"\0\2" + id + bytes(5)) for id in (orders, b"x" * 16))  # one topic, without a name
+    assert b"cafeteria.order" + orders in found and struct.pack(">h", KafkaError.UNKNOWN_TOPIC_ID) + b"\0" + b"x" * 16 in unknown
 
 
 def test_a_group_takes_few_assignors_and_tells_each_offset_once(make_node):

@@ -464,7 +464,7 @@ TEST_CASE("cli: invalid fault options are a usage error that shows the fix") {
   const auto range = crema({"fault", "add", "payment", "--kind", "slow", "--delay", "4oo"});
   CHECK(range.code == usage);
   CHECK_THAT(range.err, Contains("--delay 4oo") && Contains("400-620"));
-  CHECK_THAT(crema({"fault", "add", "--help"}).out, Contains("order->payment") && Contains("Examples:"));
+  CHECK_THAT(crema({"fault", "add", "--help"}).out, Contains("SENDER->RECEIVER") && Contains("Examples:") && !Contains("{other}"));
   canned_node disabled("404 Not Found", R"({"detail":"Faults are not enabled on this node."})");
   CHECK_THAT(crema({"fault", "list", "--url", disabled.url()}).err, Contains("not enabled"));
 }

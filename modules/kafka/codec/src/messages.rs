@@ -111,7 +111,7 @@ received! {
     list_offsets_request::ListOffsetsTopic: name partitions;
     list_offsets_request::ListOffsetsPartition: partition_index timestamp;
     MetadataRequest: topics;
-    metadata_request::MetadataRequestTopic: name;
+    metadata_request::MetadataRequestTopic: name topic_id;
     OffsetCommitRequest: group_id generation_id_or_member_epoch member_id group_instance_id topics;
     offset_commit_request::OffsetCommitRequestTopic: name partitions;
     offset_commit_request::OffsetCommitRequestPartition: partition_index committed_offset committed_metadata;
@@ -166,7 +166,7 @@ sent! {
     list_offsets_response::ListOffsetsPartitionResponse: partition_index error_code timestamp offset;
     MetadataResponse: brokers cluster_id controller_id topics;
     metadata_response::MetadataResponseBroker: node_id host port;
-    metadata_response::MetadataResponseTopic: error_code name partitions;
+    metadata_response::MetadataResponseTopic: error_code name topic_id partitions;
     metadata_response::MetadataResponsePartition: partition_index leader_id replica_nodes isr_nodes offline_replicas;
     OffsetCommitResponse: topics;
     offset_commit_response::OffsetCommitResponseTopic: name partitions;

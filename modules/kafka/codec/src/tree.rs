@@ -5,6 +5,7 @@ use bytes::Bytes;
 use kafka_protocol::messages::{BrokerId, GroupId, ProducerId, TopicName};
 use kafka_protocol::protocol::StrBytes;
 use std::ffi::c_void;
+use uuid::Uuid;
 
 #[repr(C)]
 pub struct Slice {
@@ -128,6 +129,19 @@ impl FromTree for Bytes {
     fn read(from: Node) -> Result<Self> {
         // SAFETY: a response is encoded and dropped within the call that read it.
         Ok(Bytes::from_static(unsafe { (from.0.bytes)(from.1).borrow() }))
+    }
+}
+
+impl ToTree for Uuid {
+    fn write(&self, to: Node, _: &mut usize) -> Result<()> {
+        to.set_bytes(self.as_bytes());
+        Ok(())
+    }
+}
+
+impl FromTree for Uuid {
+    fn read(from: Node) -> Result<Self> {
+        Ok(Uuid::from_bytes(Bytes::read(from)?[..].try_into()?))
     }
 }
 

@@ -1,0 +1,292 @@
+#include "app/client/node_client.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <future>
+#include <limits>
+#include <stdexcept>
+#include <utility>
+
+#include <crema/text.hpp>
+#include "base/telemetry/log.hpp"
+#include "base/text/text.hpp"
+#include "core/idempotency.hpp"
+#include "core/json.hpp"
+#include "core/row_lookup.hpp"
+
+namespace crema {
+
+namespace {
+
+constexpr std::int64_t answer_grace_ms = 1000;  // as over HTTP: the engine's own answer at the deadline tells more
+constexpr std::chrono::milliseconds deadline_check_interval{50}, request_timeout_max = std::chrono::hours(1);
+
+detail::client_port::rows versioned(std::vector<stored_row> found, bool is_replayed = false) {
+  detail::client_port::rows all;
+  for (auto& r : found) all.push_back({std::move(r.row), r.id, r.version, is_replayed});
+  return all;
+}
+
+std::optional<rejection> mistake_in_command(const context_declaration& c, const detail::client_request& r) {
+  const auto& type = r.command.type();
+  if (std::ranges::count(c.commands, &type, &command_handler::type) == 0)
+    return rejection::invalid({}, in_quotes(c.name) + " does not handle " + in_quotes(type.name) + ".");
+  const auto creates = [&](const verb_declaration& v) { return v.on == verb::create && v.command == &type; };
+  if (!r.to && std::ranges::none_of(c.resource->verbs, creates) && std::ranges::count(c.keyed_commands, &type) == 0)
+    return rejection::invalid({}, in_quotes(type.name) + " is in neither on_create nor keyed_by; give the address of its receiver.");
+  if (!r.options.idempotency_key.empty() && !is_usable_idempotency_key(r.options.idempotency_key))
+    return rejection{rejection_kind::malformed, "idempotency_key: " + std::string(usable_idempotency_key) + " are expected.",
+                     "idempotency_key"};
+  return std::nullopt;
+}
+
+// Checks what needs no data, and returns the request's collection.
+result<collection_ref> check_request(const system_declaration& system, const detail::client_request& r) {
+  if (r.options.timeout.count() < 1 || r.options.timeout > request_timeout_max)
+    return rejection::invalid("timeout", "timeout: 1 ms to 1 hour is expected.");
+  auto found = collection_with(system, *r.row, r.options.collection);
+  if (!found) return found;
+  const auto& name = resource_of(system, *found).collection;
+  if (r.to && r.to->key && !has_keys(system, *found)) return rejection::invalid({}, in_quotes(name) + " has no keys; give a number.");
+  if (!r.command) return found;
+  if (found->view) return rejection::invalid({}, in_quotes(name) + " is a view, which takes no commands.");
+  if (auto why = mistake_in_command(system.contexts[found->index], r)) return std::move(*why);
+  return found;
+}
+
+}  // namespace
+
+node_client::node_client(std::shared_ptr<node_link> link, const http::server_settings& settings, std::uint64_t seed)
+    : link_(std::move(link)),
+      sampler_(settings.trace_sample_percent, settings.trace_samples_per_s),
+      seed_(seed),
+      callbacks_(link_->make_queue("callbacks")),
+      reads_(link_->make_queue("client reads")),
+      deadlines_(link_->make_queue("deadlines")) {}
+
+void node_client::connect(node_link::ports to) {
+  link_->connect(std::move(to));
+  for (const auto& s : subscriptions()) s->start();
+}
+
+void node_client::drain() {
+  for (const auto& s : subscriptions()) s->stop();  // their handlers may still send
+  std::unique_lock lock(mutex_);
+  is_draining_ = true;
+  became_idle_.wait(lock, [this] { return pending_.empty(); });
+}
+
+void node_client::disconnect() {
+  link_->disconnect();
+  expire(std::numeric_limits<std::int64_t>::max(), "The node has stopped");
+  if (link_->is_virtual()) return;
+  for (const auto& s : subscriptions()) s->stop();
+  std::promise<void> called;
+  callbacks_.post([&called] { called.set_value(); });
+  called.get_future().wait();
+}
+
+bool node_client::run_due() {
+  bool has_run = callbacks_.run_due() || reads_.run_due() || deadlines_.run_due();
+  for (const auto& s : subscriptions()) has_run = s->run_due() || has_run;
+  return has_run;
+}
+
+std::vector<std::shared_ptr<group_subscription>> node_client::subscriptions() const {
+  std::vector<std::shared_ptr<group_subscription>> all;
+  const std::lock_guard lock(mutex_);
+  for (const auto& weak : subscriptions_)
+    if (auto s = weak.lock()) all.push_back(std::move(s));
+  return all;
+}
+
+std::vector<telemetry::duty> node_client::duties() const {
+  std::vector<telemetry::duty> all;
+  for (const auto& s : subscriptions())
+    if (auto d = s->duty()) all.push_back(std::move(*d));
+  return all;
+}
+
+subscription_handle node_client::subscribe(std::string name, std::vector<const record_type*> events, event_receiver handler) {
+  if (!feed::is_group_name(name) || !is_utf8(name))
+    throw std::invalid_argument("the name of a subscription has 1 to 255 bytes of UTF-8 without control characters");
+  const bool has_node = link_->use([&](const node_link::ports& node) {
+    for (const auto* const e : events)
+      if (node.facade.system().recorder_of(*e) == nullptr)
+        throw std::invalid_argument("no context records " + in_quotes(e->name) + ", for which " + in_quotes(name) + " subscribes");
+  });
+  const auto made = std::make_shared<group_subscription>(link_, std::move(name), std::move(events), std::move(handler));
+  {
+    const std::lock_guard lock(mutex_);
+    if (!has_node || is_draining_) throw std::runtime_error(node_has_stopped().detail);
+    std::erase_if(subscriptions_, [](const auto& s) { return s.expired(); });
+    subscriptions_.push_back(made);
+  }
+  subscription_handle handle(made.get(), [made](void*) { made->stop(); });
+  made->start();
+  link_->run_until();
+  return handle;
+}
+
+void node_client::submit(detail::client_request request, result_handler done) {
+  const bool is_command = static_cast<bool>(request.command);
+  const auto deadline_ms = link_->now_ms() + std::clamp(request.options.timeout, {}, request_timeout_max).count();
+  std::unique_lock lock(mutex_);
+  const auto number = ++requests_;
+  pending_.emplace_hint(
+      pending_.end(), number,
+      pending_request{std::move(done), deadline_ms + (is_command ? answer_grace_ms : 0), request.has_callback, is_command});
+  const bool is_refused = is_draining_, begins_to_watch = !std::exchange(watches_deadlines_, true);
+  lock.unlock();
+  if (begins_to_watch) watch_deadlines();
+  if (is_refused) return finish(number, node_has_stopped());
+  attempt(&node_client::begin, std::make_shared<job>(job{number, std::move(request), deadline_ms}));
+  if (!link_->is_virtual()) return;
+  link_->run_until([this, number] { return !pending_.contains(number); });
+  while (callbacks_.run_due()) {}  // also if the node has gone
+}
+
+void node_client::attempt(step next, const job_ptr& j) try {
+  if (!link_->use([&](const node_link::ports& node) { (this->*next)(node, j); })) finish(j->number, node_has_stopped());
+} catch (const query_rejected& e) { finish(j->number, e.why()); } catch (const std::exception& e) {
+  telemetry::log(telemetry::level::error, "a request failed", {{"what", e.what()}});
+  finish(j->number, rejection::internal(std::string("The request has failed: ") + e.what()));
+}
+
+void node_client::begin(const node_link::ports& node, const job_ptr& j) {
+  auto& r = j->request;
+  const auto collection = check_request(node.facade.system(), r);
+  if (!collection) return finish(j->number, collection.why());
+  j->collection = *collection;
+  if (r.command) {
+    auto valid = validated(std::move(r.command));
+    if (!valid) return finish(j->number, valid.why());
+    r.command = std::move(*valid);
+  }
+  if (r.to && !r.to->key && (r.to->id == 0 || r.to->id > std::numeric_limits<std::int64_t>::max()))
+    return finish(j->number, rejection::no_such("resource"));
+  if (r.command && !(r.to && r.to->key)) return ask(node, j, r.to ? std::optional(r.to->id) : std::nullopt);
+  await_current_rows(node, j);
+}
+
+// A read may wait for the disk or for another node, so it leaves the caller's thread.
+void node_client::await_current_rows(const node_link::ports& node, const job_ptr& j) {
+  const auto go = [weak = weak_from_this(), j](const std::optional<rejection>& why) {
+    const auto self = weak.lock();
+    if (!self) return;
+    if (why) return self->finish(j->number, *why);
+    self->reads_.post([self, j] { self->attempt(&node_client::look_up, j); });
+  };
+  const auto& to = j->request.to;
+  if (to && !to->key) return go(std::nullopt);  // fetch() waits by itself
+  node.facade.await_linearizable_of(to ? scope_of_key(node.facade.system(), j->collection, *to->key) : query_scope{j->collection}, go);
+}
+
+void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
+  const auto& r = j->request;
+  if (link_->now_ms() >= j->deadline_ms) return finish(j->number, rejection::overloaded("The deadline passed before the node could read."));
+  if (!r.to) {
+    auto found = find_all(node.facade, j->collection, r.finder, r.arguments);
+    return found ? finish(j->number, versioned(std::move(*found))) : finish(j->number, found.why());
+  }
+  const auto id = r.to->key ? number_of_key(node.facade, j->collection, *r.to->key) : r.to->id;
+  if (!id) return finish(j->number, rejection::no_such("resource"));
+  r.command ? ask(node, j, id) : fetch(node, j, *id);
+}
+
+void node_client::fetch(const node_link::ports& node, const job_ptr& j, std::uint64_t id) {
+  node.facade.fetch(j->collection, id, [weak = weak_from_this(), number = j->number](result<std::optional<stored_row>> found) {
+    const auto self = weak.lock();
+    if (!self) return;
+    if (!found) return self->finish(number, found.why());
+    *found ? self->finish(number, versioned({std::move(**found)})) : self->finish(number, rejection::no_such("resource"));
+  });
+}
+
+telemetry::span node_client::begin_span(const detail::client_request& r) {
+  telemetry::span s{.context = {},
+                    .kind = "request",
+                    .what = r.command.type().name,
+                    .where = {},
+                    .start_us = link_->now_us(),
+                    .shard = {},
+                    .note = {},
+                    .http = {}};
+  auto random = seed_.fetch_add(0xd1342543de82ef95, std::memory_order_relaxed);
+  if (auto caller = parse_traceparent(r.options.traceparent)) {
+    s.parent = caller->span_id;
+    s.context = std::move(*caller);
+    http::fill_id(s.context.span_id, random);
+  } else {
+    s.context = http::new_trace(random);
+    s.context.sampled = sampler_.take(std::bit_cast<std::uint64_t>(s.context.span_id), static_cast<std::uint32_t>(s.start_us / 1'000'000));
+  }
+  return s;
+}
+
+void node_client::ask(const node_link::ports& node, const job_ptr& j, std::optional<std::uint64_t> id) {
+  const auto& r = j->request;
+  auto span = begin_span(r);
+  command_request asked;
+  asked.context = j->collection.index;
+  asked.id = id;
+  asked.command = r.command;
+  asked.expected_version = r.options.expected_version;
+  asked.trace = span.context;
+  asked.time_limit = std::chrono::milliseconds(std::max<std::int64_t>(1, j->deadline_ms - span.start_us / 1000));
+  if (!r.options.idempotency_key.empty()) asked.idempotency = idempotency_key_of(r.options.idempotency_key, asked);
+  auto canonical = node.facade.system().formats.canonical(std::move(asked.command));
+  if (!canonical) return finish(j->number, canonical.why());
+  asked.command = std::move(*canonical);
+  // The traces outlive the node's actors, which call this.
+  node.facade.ask(std::move(asked), [weak = weak_from_this(), number = j->number, span, traces = node.traces](command_response a) mutable {
+    const auto self = weak.lock();
+    if (!self) return;
+    span.duration_us = self->link_->now_us() - span.start_us;
+    span.failed = a.refused && a.refused->kind >= rejection_kind::overloaded && a.refused->kind != rejection_kind::forbidden;
+    if (traces != nullptr && traces->wants(span.context.sampled, span.failed, span.duration_us)) {
+      if (a.refused) span.note = name_of(a.refused->kind);
+      traces->record(std::move(span));
+    }
+    a.refused ? self->finish(number, std::move(*a.refused)) : self->finish(number, versioned({std::move(a.resource)}, a.replayed));
+  });
+}
+
+void node_client::finish(std::uint64_t number, result<rows> outcome) {
+  std::unique_lock lock(mutex_);
+  auto found = pending_.extract(number);
+  if (!found) return;
+  auto& p = found.mapped();
+  // Under the lock, so that disconnect() waits for it.
+  if (p.has_callback)
+    callbacks_.post([done = std::move(p.done), outcome = std::move(outcome)]() mutable { done(std::move(outcome)); });
+  else
+    p.done(std::move(outcome));
+  if (is_draining_ && pending_.empty()) became_idle_.notify_all();
+}
+
+void node_client::expire(std::int64_t until_ms, const char* cause) {
+  std::vector<std::pair<std::uint64_t, bool>> over;
+  std::unique_lock lock(mutex_);
+  for (const auto& [number, p] : pending_)
+    if (p.deadline_ms <= until_ms) over.emplace_back(number, p.is_command);
+  lock.unlock();
+  for (const auto& [number, is_command] : over)
+    finish(number, is_command ? rejection::outcome_unknown(cause) : rejection::overloaded(std::string(cause) + "."));
+}
+
+void node_client::watch_deadlines() {
+  deadlines_.post(
+      [weak = weak_from_this()] {
+        const auto self = weak.lock();
+        if (!self) return;
+        self->expire(self->link_->now_ms(), "The node did not answer in time");
+        std::unique_lock lock(self->mutex_);
+        const bool goes_on = self->watches_deadlines_ = !self->pending_.empty();
+        lock.unlock();
+        if (goes_on) self->watch_deadlines();
+      },
+      deadline_check_interval);
+}
+
+}  // namespace crema

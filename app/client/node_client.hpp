@@ -1,0 +1,82 @@
+// What a system_client calls, for a node and for a test node. Start here.
+//
+// It turns a typed request into the same call of the system facade that an HTTP request makes, and ends each request exactly once: with its
+// result, at its deadline, or when the node stops. An author's callback never runs on a thread of the engine. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include <crema/system_client.hpp>
+#include "app/client/group_subscription.hpp"
+#include "app/client/node_link.hpp"
+#include "http/connection/request_telemetry.hpp"
+
+namespace crema {
+
+class node_client final : public detail::client_port, public std::enable_shared_from_this<node_client> {
+ public:
+  /// `seed`: of trace ids. Of `settings`, it uses the sampling of traces.
+  node_client(std::shared_ptr<node_link> link, const http::server_settings& settings, std::uint64_t seed);
+
+  /// Its subscriptions go on from their committed positions.
+  void connect(node_link::ports to);
+  /// Ends the subscriptions, and then waits for the requests in flight.
+  void drain();
+  /// Ends the requests that are left, and waits for all callbacks.
+  void disconnect();
+  /// In virtual time: does the work that is due. Returns false if there was none.
+  bool run_due();
+  std::vector<telemetry::duty> duties() const;
+
+  void submit(detail::client_request request, result_handler done) override;
+  subscription_handle subscribe(std::string name, std::vector<const record_type*> events, event_receiver handler) override;
+
+ private:
+  struct pending_request {
+    result_handler done;
+    std::int64_t deadline_ms = 0;
+    bool has_callback = false, is_command = false;
+  };
+  struct job {
+    std::uint64_t number = 0;
+    detail::client_request request;
+    std::int64_t deadline_ms = 0;
+    collection_ref collection{};
+  };
+  using job_ptr = std::shared_ptr<job>;
+  using step = void (node_client::*)(const node_link::ports&, const job_ptr&);
+
+  void attempt(step next, const job_ptr& j);
+  void begin(const node_link::ports& node, const job_ptr& j);
+  void await_current_rows(const node_link::ports& node, const job_ptr& j);
+  void look_up(const node_link::ports& node, const job_ptr& j);
+  void fetch(const node_link::ports& node, const job_ptr& j, std::uint64_t id);
+  void ask(const node_link::ports& node, const job_ptr& j, std::optional<std::uint64_t> id);
+  telemetry::span begin_span(const detail::client_request& r);
+  void finish(std::uint64_t number, result<rows> outcome);
+  void expire(std::int64_t until_ms, const char* cause);
+  void watch_deadlines();
+  std::vector<std::shared_ptr<group_subscription>> subscriptions() const;
+
+  const std::shared_ptr<node_link> link_;
+  http::trace_sampler sampler_;
+  std::atomic<std::uint64_t> seed_;
+
+  mutable std::mutex mutex_;  // guards the next five
+  std::map<std::uint64_t, pending_request> pending_;
+  std::uint64_t requests_ = 0;
+  std::vector<std::weak_ptr<group_subscription>> subscriptions_;
+  bool is_draining_ = false, watches_deadlines_ = false;
+  std::condition_variable became_idle_;
+
+  task_queue callbacks_, reads_, deadlines_;
+};
+
+}  // namespace crema

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <shared_mutex>
+#include <string>
+#include <utility>
+
+#include "app/client/task_queue.hpp"
+#include "base/telemetry/trace.hpp"
+#include "core/ports/system_facade.hpp"
+#include "feed/event_feed.hpp"
+
+namespace crema {
+
+/// How a client and its subscriptions reach a node, which may stop before they end. Thread-safe.
+class node_link {
+ public:
+  /// All of it is valid until disconnect().
+  struct ports {
+    system_facade& facade;
+    std::function<feed::event_feed&()> feed;
+    telemetry::trace_ring* traces = nullptr;
+    std::uint32_t batch_size = 1000;  ///< of a subscription; the coordinator takes at most http.pageSizeMax
+  };
+  /// Runs the node until the predicate holds and nothing is left to do.
+  using stepper = std::function<void(const std::function<bool()>& until)>;
+
+  /// `run_until` is set in virtual time, where no queue has a thread.
+  node_link(std::function<std::int64_t()> steady_us, stepper run_until)
+      : steady_us_(std::move(steady_us)), run_until_(std::move(run_until)) {}
+
+  void connect(ports to) {
+    const std::unique_lock lock(mutex_);
+    ports_.emplace(std::move(to));
+    is_connected_ = true;
+  }
+  /// Waits for the calls of use() that have begun.
+  void disconnect() {
+    is_connected_ = false;  // first, since readers have priority
+    const std::unique_lock lock(mutex_);
+    ports_.reset();
+  }
+  /// Calls work(const ports&), or returns false if there is no node.
+  template <class Work>
+  bool use(const Work& work) const {
+    if (!is_connected_) return false;
+    const std::shared_lock lock(mutex_);
+    if (ports_) work(*ports_);
+    return ports_.has_value();
+  }
+
+  std::int64_t now_us() const { return steady_us_(); }
+  std::int64_t now_ms() const { return steady_us_() / 1000; }
+  task_queue make_queue(std::string name) const {
+    return {std::move(name), [now_us = steady_us_] { return now_us() / 1000; }, !is_virtual()};
+  }
+  bool is_virtual() const noexcept { return run_until_ != nullptr; }
+  /// Does nothing in real time.
+  void run_until(const std::function<bool()>& done = [] { return true; }) const {
+    if (is_virtual()) run_until_(done);
+  }
+
+ private:
+  const std::function<std::int64_t()> steady_us_;
+  const stepper run_until_;
+  mutable std::shared_mutex mutex_;
+  std::optional<ports> ports_;
+  std::atomic<bool> is_connected_ = false;
+};
+
+inline rejection node_has_stopped() { return rejection::stopped("The node has stopped."); }
+
+}  // namespace crema

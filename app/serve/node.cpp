@@ -1,0 +1,151 @@
+#include <crema/node.hpp>
+
+#include <atomic>
+#include <condition_variable>
+#include <future>
+#include <mutex>
+#include <optional>
+#include <stdexcept>
+#include <thread>
+#include <utility>
+
+#include "app/serve/running_node.hpp"
+#include "base/process/process.hpp"
+#include "base/process/watchdog.hpp"
+#include "base/telemetry/log.hpp"
+
+namespace crema {
+
+namespace {
+
+std::atomic<bool> process_has_node = false;
+
+cli::serve_options serve_options_of(const commands::system_catalog& catalog, const node_config& given) {
+  const auto read = [&catalog, &given] {
+    config::sources from{given.settings_file, config::process_environment(), {}};
+    for (const auto& [name, text] : given.settings) from.flags.push_back({name, text, "node_config"});
+    return config::load(running_node::settings_for(catalog, catalog.names().front()), from);
+  };
+  return {catalog.names().front(), read(), read};
+}
+
+}  // namespace
+
+// Has the thread that starts and stops the node. So all of the node's threads inherit its signal mask, and a failure can stop it.
+class node::owner {
+ public:
+  owner(declare_system declare, node_config config) : config_(std::move(config)), catalog_({declare}, detail::linked_modules()) {
+    if (process_has_node.exchange(true)) throw std::logic_error("this process has a running node; stop it first");
+    std::promise<void> started;
+    auto has_started = started.get_future();
+    {
+      const process::blocked_signals inherited;
+      thread_ = std::jthread([this, started = std::move(started)]() mutable { run(started); });
+    }
+    has_started.get();
+  }
+  ~owner() { stop(); }
+
+  bool wait_until_ready(std::chrono::milliseconds timeout) {
+    constexpr std::chrono::milliseconds look_every{2};  // the parts of readiness have no common event
+    const auto began = std::chrono::steady_clock::now();
+    for (;;) {
+      if (const std::lock_guard lock(node_mutex_); node_ && node_->is_ready()) return true;
+      if (std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) >= timeout || await_end(look_every))
+        return false;
+    }
+  }
+
+  void reload() {
+    const std::lock_guard lock(node_mutex_);
+    if (node_) node_->reload();
+  }
+
+  void stop() {
+    request_end({});
+    std::call_once(joined_, [this] { thread_.join(); });
+  }
+
+  std::shared_ptr<node_client> client;
+  std::uint16_t port = 0;
+
+ private:
+  void run(std::promise<void>& started) {
+    process::name_thread("node");
+    try {
+      start();
+    } catch (const std::exception&) {
+      release(std::move(node_));
+      return started.set_exception(std::current_exception());
+    }
+    started.set_value();
+    std::unique_lock lock(end_mutex_);
+    end_requested_.wait(lock, [this] { return ends_; });
+    const bool has_failed = !failure_.empty();
+    lock.unlock();
+    lock = std::unique_lock(node_mutex_);
+    auto ending = std::move(node_);
+    lock.unlock();
+    if (has_failed) client->disconnect();  // no request in flight will get its answer
+    const auto for_probes = ending->announce_end();
+    if (!has_failed) std::this_thread::sleep_for(for_probes);
+    ending->stop();
+    release(std::move(ending));
+    if (!failure_.empty() && config_.on_failure) config_.on_failure(failure_);
+  }
+
+  void start() {
+    const auto options = serve_options_of(catalog_, config_);
+    const running_node::process_hooks hooks{.is_cancelled = [] { return false; },
+                                            .on_failure = [this](const std::string& why) { request_end(why); },
+                                            .on_threads_lost = [this] { request_end("too many threads are lost"); }};
+    node_ = std::make_unique<running_node>(catalog_, options, hooks);
+    options.settings.origin("http.listen") == "default" ? node_->serve_peers_only() : node_->listen({});
+    node_->start_modules();
+    client = node_->client();
+    port = node_->port();
+  }
+
+  // A lost thread may still use the declaration. The data then stay locked until the process ends.
+  static void release(std::unique_ptr<running_node> ended) {
+    process::watchdog::configure({});
+    if (process::watchdog::lost_threads() > 0) std::ignore = ended.release();
+    ended.reset();
+    telemetry::stop_logging();
+    process_has_node = false;
+  }
+
+  void request_end(const std::string& failure) {
+    const std::lock_guard lock(end_mutex_);
+    if (failure_.empty() && !failure.empty()) failure_ = failure;
+    ends_ = true;
+    end_requested_.notify_all();
+  }
+
+  bool await_end(std::chrono::milliseconds timeout) {
+    std::unique_lock lock(end_mutex_);
+    return end_requested_.wait_for(lock, timeout, [this] { return ends_; });
+  }
+
+  const node_config config_;
+  const commands::system_catalog catalog_;
+  std::mutex node_mutex_;
+  std::unique_ptr<running_node> node_;  // null once it stops
+  std::mutex end_mutex_;                // guards the next two
+  bool ends_ = false;
+  std::string failure_;
+  std::condition_variable end_requested_;
+  std::once_flag joined_;
+  std::jthread thread_;
+};
+
+node::node(declare_system declare, node_config config) : owner_(std::make_unique<owner>(declare, std::move(config))) {}
+node::~node() = default;
+
+bool node::wait_until_ready(std::chrono::milliseconds timeout) const { return owner_->wait_until_ready(timeout); }
+system_client node::client() const { return system_client(owner_->client); }
+std::uint16_t node::http_port() const { return owner_->port; }
+void node::reload() { owner_->reload(); }
+void node::stop() { owner_->stop(); }
+
+}  // namespace crema

@@ -1,0 +1,29 @@
+// Finds collections by the type of their rows, and rows by a key or by a finder's name.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include <crema/system_client.hpp>
+#include "core/ports/query_port.hpp"
+
+namespace crema {
+
+/// `name` may be empty if only one collection has such rows. A rejection lists the collections.
+result<collection_ref> collection_with(const system_declaration& system, const record_type& row, std::string_view name);
+
+/// Whether the context or the view has keyed_by().
+bool has_keys(const system_declaration& system, collection_ref c) noexcept;
+/// What number_of_key() reads: one shard, if the key alone places the row.
+query_scope scope_of_key(const system_declaration& system, collection_ref c, std::string_view key);
+/// Requires has_keys(). An archived aggregate keeps its number. Throws query_rejected.
+std::optional<std::uint64_t> number_of_key(const query_port& port, collection_ref c, std::string_view key);
+
+/// All rows of a finder or a sum. Throws query_rejected.
+result<std::vector<stored_row>> find_all(const query_port& port, collection_ref c, std::string_view finder,
+                                         std::span<const finder_argument> arguments);
+
+}  // namespace crema

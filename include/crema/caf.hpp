@@ -1,0 +1,113 @@
+// Connects plain CAF actors to a running system (docs/library.md). It is the only public header that needs CAF.
+//
+//   const auto stocks = crema::spawn_gateway<stock, receive_goods, count_stock>(actors, node.client());
+//   self->request(stocks, 5s, row_address("A-17"), count_stock{12})
+//       .then([](const versioned_row<stock>& s) { … }, [](const caf::error& e) { std::cerr << rejection_of(e).detail; });
+//
+// Declare the actor system before the node, so that it ends later. The messages are local: they cannot go through CAF's middleman.
+#pragma once
+
+#include <caf/actor.hpp>
+#include <caf/actor_system.hpp>
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/atom.hpp>
+#include <caf/error.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/message_handler.hpp>
+#include <caf/send.hpp>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include <crema/system_client.hpp>
+
+namespace crema::detail {
+struct gateway_reply {
+  std::function<void()> deliver;
+};
+}  // namespace crema::detail
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::detail::gateway_reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::request_options)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(crema::row_address)
+template <crema::record Record>
+struct caf::allowed_unsafe_message_type<Record> : std::true_type {};
+template <class Row>
+struct caf::allowed_unsafe_message_type<crema::versioned_row<Row>> : std::true_type {};
+template <class Event>
+struct caf::allowed_unsafe_message_type<crema::received_event<Event>> : std::true_type {};
+
+namespace crema {
+
+/// The category of the errors that are rejections.
+inline constexpr caf::atom_value rejection_category = caf::atom("crema");
+
+/// The rejection in a gateway's error. After any other error, such as the timeout of CAF's request, the outcome is unknown.
+inline rejection rejection_of(const caf::error& e) {
+  if (e.category() != rejection_category) return rejection::outcome_unknown("The request has ended with " + to_string(e));
+  const auto& parts = e.context();
+  return {static_cast<rejection_kind>(e.code() - 1), parts.get_as<std::string>(0), parts.get_as<std::string>(1),
+          parts.get_as<std::int64_t>(2)};
+}
+
+namespace detail {
+
+template <record State, record... Command>
+class gateway final : public caf::event_based_actor {
+ public:
+  gateway(caf::actor_config& config, system_client client) : event_based_actor(config), client_(std::move(client)) {}
+
+  const char* name() const override { return "crema.gateway"; }
+  caf::behavior make_behavior() override {
+    caf::message_handler all{
+        [](const gateway_reply& r) { r.deliver(); }, [this](caf::get_atom, const row_address& at) { client_.read<State>(at, {}, reply()); },
+        [this](caf::get_atom, const row_address& at, const request_options& o) { client_.read<State>(at, o, reply()); }};
+    ((all = all.or_else(handlers_of<Command>())), ...);
+    return all;
+  }
+
+ private:
+  template <class C>
+  caf::message_handler handlers_of() {
+    return {[this](const C& c) { client_.send<State>(c, {}, reply()); },
+            [this](const C& c, const request_options& o) { client_.send<State>(c, o, reply()); },
+            [this](const row_address& to, const C& c) { client_.send<State>(to, c, {}, reply()); },
+            [this](const row_address& to, const C& c, const request_options& o) { client_.send<State>(to, c, o, reply()); }};
+  }
+
+  // A promise may be delivered only by its own actor.
+  system_client::callback<versioned_row<State>> reply() {
+    return [self = caf::actor_cast<caf::actor>(this), promise = make_response_promise()](result<versioned_row<State>> r) {
+      caf::anon_send(self, gateway_reply{[to = promise, r = std::move(r)]() mutable {
+                       if (r) return to.deliver(std::move(*r));
+                       const auto& why = r.why();
+                       const auto code = static_cast<std::uint8_t>(static_cast<int>(why.kind) + 1);  // 0 is no error
+                       to.deliver(caf::error(code, rejection_category, caf::make_message(why.detail, why.field, why.retry_after_ms)));
+                     }});
+    };
+  }
+
+  const system_client client_;
+};
+
+}  // namespace detail
+
+/// Spawns an actor that stands for all aggregates with this state, or for the rows of a view. It replies with a versioned_row<State> or an
+/// error (rejection_of). Each message may end with request_options:
+///   (Command)                     as system_client::send: to a new aggregate, or by the command's key
+///   (row_address, Command)        to an existing aggregate
+///   (caf::get_atom, row_address)  as system_client::read
+template <record State, record... Command>
+caf::actor spawn_gateway(caf::actor_system& actors, system_client client) {
+  return actors.spawn<detail::gateway<State, Command...>>(std::move(client));
+}
+
+/// As system_client::subscribe, but `receiver` gets each received_event<Event> as a message. If it ends, or drops the message without
+/// acknowledging it, the event is delivered again.
+template <record... Event>
+[[nodiscard]] subscription_handle subscribe_actor(const system_client& client, std::string name, caf::actor receiver) {
+  return client.subscribe<Event...>(std::move(name), [to = std::move(receiver)](auto e) { caf::anon_send(to, std::move(e)); });
+}
+
+}  // namespace crema
