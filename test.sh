@@ -31,32 +31,26 @@ run_ctest() {
 selection=("$@")
 test_and_exit() {
   if [[ ${#selection[@]} -gt 0 ]]; then
-    run_ctest "$@" "${selection[@]}"
+    run_ctest "$@" -LE "$skipped_label" "${selection[@]}"
   else
     say "Step 2 of 3: the C++ test cases."
-    run_ctest "$@" -L cases
+    run_ctest "$@" -L cases -LE "$skipped_label"
     say "Step 3 of 3: simulations, and suites that run the real program. Each counts as one test."
-    run_ctest "$@" -LE cases
+    run_ctest "$@" -LE "cases|$skipped_label"
   fi
   [[ -z $failed ]] || { say "Some tests failed. See the lists above." && exit 1; }
   say "All tests passed. The run took $((SECONDS / 60)) min $((SECONDS % 60)) s."
   exit 0
 }
 
-# The slowest case of the default binaries. --all runs it.
-slow='^testkit:kit: given an ask without its undo'
-# Only --soak runs these. tests/nightly.txt has such a list for the tests within Python suites.
-soaks='^(simulation: (1000|900|300|(100|50) seeds of large)|contract:(replicas|microservices)|library:subproject|kafka$|crash$|cafe:proof$|tools:schemathesis$)'
-soaks+='|^model:|^tools:(breakfast|cafe|hotel|preorder|rewards)$|^actors:faults: given any link|^web:day$|^site$'
-soaks+='|^actors:(kill|stopped context|failing disk): given orders being|^actors:crash: given orders being canceled'
-soaks+='|^sim:(shards: given replicas that move among five|simulation: given a rule is broken)'
-if [[ -n $soak ]]; then unset CREMA_SKIP_NIGHTLY; else export CREMA_SKIP_NIGHTLY=yes; fi
+# Labels choose the tests (tests/CMakeLists.txt). tests/nightly.txt lists the nightly tests within Python suites.
+if [[ -n $soak ]]; then skipped_label=none && unset CREMA_SKIP_NIGHTLY; else skipped_label=nightly && export CREMA_SKIP_NIGHTLY=yes; fi
 
 if [[ -z $all$soak ]]; then
   say "Step 1 of 3: building. On two cores, the first run takes about 10 minutes after ./run.sh, or 20 without it."
   "$source_dir/tools/install-deps.sh" test
   "$source_dir/tools/build.sh" release default_tests
-  test_and_exit "$build/release" -L default -E "$slow|$soaks"
+  test_and_exit "$build/release" -L default
 fi
 
 say "Step 1 of 3: building. On two cores, the first run of --all takes about an hour, and --soak several hours."
@@ -71,11 +65,9 @@ wait "$installing"
 sanitizers=(asan tsan)
 asan_tests=(http:server outbound cluster:transport)
 tsan_tests=(cluster:transport)
-chosen=(-E "$soaks")
 if [[ -n $soak ]]; then
   asan_tests+=(storage cluster:threads)
   tsan_tests+=(actors:threads http:server cluster:threads)
-  chosen=()
 fi
 
 # One ctest directory for everything: the release tests one by one, and each sanitizer as one test.
@@ -112,4 +104,4 @@ done
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1:suppressions=$source_dir/tools/cmake/ubsan.supp}
 export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1:suppressions=$source_dir/tools/cmake/tsan.supp}
-test_and_exit "$build/test" "${chosen[@]}"
+test_and_exit "$build/test"

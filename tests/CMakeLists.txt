@@ -16,12 +16,22 @@ add_library(test_support STATIC ${CMAKE_SOURCE_DIR}/tests/support/source_directo
 target_link_libraries(test_support PUBLIC crema_flags)
 target_compile_definitions(test_support PRIVATE CREMA_SOURCE_DIRECTORY="${CMAKE_SOURCE_DIR}")
 
-# ./test.sh builds these, and runs the tests whose label contains "default" (docs/adr/0068). With --all, it builds everything.
+# Labels choose the tests: ./test.sh runs "default" (docs/adr/0068), --all everything but "nightly", and --soak everything.
+# The Catch2 cases of these binaries that have the tag get it as their label.
+set(actors_tests_tag nightly)
+set(sim_tests_tag nightly)
+set(testkit_tests_tag slow)
 set(default_binaries behaviors_tests flow_tests actors_tests actors_threads_tests testkit_tests)
 add_custom_target(default_tests)
 add_dependencies(default_tests crema crema-sim ${default_binaries})
 
 crema_precompile(test_headers OPTIONS -O0 HEADERS <catch2/catch.hpp>)
+
+# crema_nightly(NAME COMMAND…): a test that only --soak runs.
+function(crema_nightly name)
+  add_test(NAME ${name} COMMAND ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS nightly TIMEOUT 1800)
+endfunction()
 
 function(crema_test_binary target folder links)
   add_executable(${target} ${ARGN})
@@ -37,8 +47,14 @@ function(crema_test_binary target folder links)
   endif()
   # Tests run outside the source tree, so that none can depend on its working directory.
   # A name that ctest splits (one with a semicolon) would match no test, and pass.
-  catch_discover_tests(${target} EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 900
-                       ${cost} LABELS ${label} SKIP_REGULAR_EXPRESSION left.out:)
+  set(options EXTRA_ARGS ${fail_without_a_test} TEST_PREFIX "${folder}:" WORKING_DIRECTORY / PROPERTIES TIMEOUT 900 ${cost}
+              SKIP_REGULAR_EXPRESSION left.out:)
+  set(tag ${${target}_tag})
+  if(tag)
+    catch_discover_tests(${target} TEST_SPEC [${tag}] ${options} LABELS ${tag}-cases)
+    set(untagged TEST_SPEC ~[${tag}])
+  endif()
+  catch_discover_tests(${target} ${untagged} ${options} LABELS ${label})
 endfunction()
 
 # crema_tests(folder LINKS … WITH FILES… APART FILE LINKS…): builds the tests in a/b as the target b_tests, with names "b:…".
@@ -61,8 +77,8 @@ file(GLOB system_tests CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/*
 file(GLOB flows CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/*flow_test.cpp)
 list(REMOVE_ITEM system_tests ${flows})  # they need a node, which the tests of pure rules do not link
 crema_test_binary(flow_tests flow "simulation;faulty_disk" ${flows})
-add_test(NAME "simulation: 300 seeds of failing chains" COMMAND flow_tests "*: given faults and failing chains*")
-set_tests_properties("simulation: 300 seeds of failing chains" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300 TIMEOUT 1800)
+crema_nightly("simulation: 300 seeds of failing chains" flow_tests "*: given faults and failing chains*")
+set_tests_properties("simulation: 300 seeds of failing chains" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300)
 crema_test_binary(behaviors_tests behaviors "behaviors;testkit_rules" ${sources} ${system_tests})
 crema_tests(core LINKS behaviors testkit_rules WITH unseen_evolve.cpp)
 set_source_files_properties(core/unseen_evolve.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -113,8 +129,8 @@ target_link_libraries(crema-sim PRIVATE crema_flags simulation faulty_disk CLI11
 crema_tests(sim LINKS simulation faulty_disk)
 crema_sources(sources ${CMAKE_SOURCE_DIR}/examples cafe/tests *_test.cpp)
 crema_test_binary(cafe_tests cafe "simulation;faulty_disk" ${sources})
-add_test(NAME "simulation: 300 seeds of a café" COMMAND cafe_tests "simulated: *")
-set_tests_properties("simulation: 300 seeds of a café" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300 TIMEOUT 1800)
+crema_nightly("simulation: 300 seeds of a café" cafe_tests "simulated: *")
+set_tests_properties("simulation: 300 seeds of a café" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-300)
 crema_tests(testkit LINKS testkit behaviors WITH box_office.cpp)
 # mold keeps the first copy of an inline function on its command line. The tests' unoptimized copies make the engine 2.5 times as slow.
 foreach(target actors_tests cafe_tests cluster_tests crema-sim flow_tests sim_tests storage_tests testkit_tests)
@@ -128,28 +144,24 @@ add_test(NAME "simulation: 100 seeds of clusters" COMMAND crema-sim --nodes 3 --
 set_tests_properties("simulation: 200 seeds over every system" "simulation: 100 seeds of clusters" PROPERTIES COST 60)
 add_test(NAME "simulation: 20 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 20)
 add_test(NAME "simulation: 20 seeds of payments" COMMAND crema-sim --payments --seeds 20)
-add_test(NAME "simulation: 1000 seeds over every system" COMMAND crema-sim --seeds 1000)
-add_test(NAME "simulation: 900 seeds of clusters" COMMAND crema-sim --nodes 3 --seeds 900)
-add_test(NAME "simulation: 100 seeds of large clusters" COMMAND crema-sim --nodes 5 --seeds 100)
-add_test(NAME "simulation: 300 seeds of shards on more nodes than replicas" COMMAND crema-sim --nodes 5 --shards 3 --seeds 300)
+crema_nightly("simulation: 1000 seeds over every system" crema-sim --seeds 1000)
+crema_nightly("simulation: 900 seeds of clusters" crema-sim --nodes 3 --seeds 900)
+crema_nightly("simulation: 100 seeds of large clusters" crema-sim --nodes 5 --seeds 100)
+crema_nightly("simulation: 300 seeds of shards on more nodes than replicas" crema-sim --nodes 5 --shards 3 --seeds 300)
 add_test(NAME "simulation: 20 seeds of clusters without placements" COMMAND crema-sim --nodes 3 --shards 3 --unplaced --seeds 20)
-add_test(NAME "simulation: 300 seeds of clusters without placements" COMMAND crema-sim --nodes 3 --shards 3 --unplaced --seeds 300)
+crema_nightly("simulation: 300 seeds of clusters without placements" crema-sim --nodes 3 --shards 3 --unplaced --seeds 300)
 add_test(NAME "simulation: 20 seeds of microservices" COMMAND crema-sim --microservices --seeds 20)
-add_test(NAME "simulation: 300 seeds of microservices" COMMAND crema-sim --microservices --seeds 300)
-add_test(NAME "simulation: 50 seeds of large outages of microservices" COMMAND crema-sim --microservices --nodes 3 --seeds 50)
+crema_nightly("simulation: 300 seeds of microservices" crema-sim --microservices --seeds 300)
+crema_nightly("simulation: 50 seeds of large outages of microservices" crema-sim --microservices --nodes 3 --seeds 50)
 add_test(NAME "simulation: 6 seeds of backups" COMMAND crema-sim --backup --seeds 6)
-add_test(NAME "simulation: 300 seeds of backups" COMMAND crema-sim --backup --seeds 300)
-add_test(NAME "model: the protocol of holds" COMMAND ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
-add_test(NAME "simulation: 300 seeds of liveness" COMMAND crema-sim --liveness --seeds 300)
-add_test(NAME "simulation: 1000 seeds of payments" COMMAND crema-sim --payments --seeds 1000)
-add_test(NAME "simulation: 300 seeds of payments in clusters" COMMAND crema-sim --payments --nodes 3 --seeds 300)
-add_test(NAME "simulation: 300 seeds of payments in shards" COMMAND crema-sim --payments --shards 3 --seeds 300)
-set_tests_properties("simulation: 1000 seeds over every system" "simulation: 900 seeds of clusters" "simulation: 1000 seeds of payments"
-  "simulation: 300 seeds of payments in clusters" "simulation: 300 seeds of payments in shards" "simulation: 300 seeds of liveness"
-  "simulation: 300 seeds of clusters without placements" "simulation: 300 seeds of backups" "simulation: 50 seeds of large outages of microservices"
-  "simulation: 100 seeds of large clusters" "simulation: 300 seeds of shards on more nodes than replicas" PROPERTIES TIMEOUT 1800)
-add_test(NAME "simulation: 300 systems beside their restored twins" COMMAND sim_tests "restored: *")
-set_tests_properties("simulation: 300 systems beside their restored twins" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-60 TIMEOUT 600)
+crema_nightly("simulation: 300 seeds of backups" crema-sim --backup --seeds 300)
+crema_nightly("model: the protocol of holds" ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
+crema_nightly("simulation: 300 seeds of liveness" crema-sim --liveness --seeds 300)
+crema_nightly("simulation: 1000 seeds of payments" crema-sim --payments --seeds 1000)
+crema_nightly("simulation: 300 seeds of payments in clusters" crema-sim --payments --nodes 3 --seeds 300)
+crema_nightly("simulation: 300 seeds of payments in shards" crema-sim --payments --shards 3 --seeds 300)
+crema_nightly("simulation: 300 systems beside their restored twins" sim_tests "restored: *")
+set_tests_properties("simulation: 300 systems beside their restored twins" PROPERTIES ENVIRONMENT CREMA_SEEDS=1-60)
 add_test(NAME "simulation: two processes come to the same hashes"
          COMMAND bash -c [=[diff <("$0" --seeds 50 --verbose | head -n 50) <("$0" --seeds 50 --verbose | head -n 50)]=] $<TARGET_FILE:crema-sim>)
 
@@ -172,7 +184,7 @@ set_tests_properties("simulation: 200 seeds over every system" "simulation: 20 s
 function(crema_pytest name expected_s)
   math(EXPR timeout_s "3 * ${expected_s}")
   string(REGEX REPLACE ":.*" "" folder ${name})
-  cmake_parse_arguments(arg "" "" "ONLY;EXCEPT" ${ARGN})  # files or tests, relative to the repository
+  cmake_parse_arguments(arg "NIGHTLY" "" "ONLY;EXCEPT" ${ARGN})  # files or tests, relative to the repository
   if(NOT arg_ONLY)
     set(arg_ONLY tests/${folder})
   endif()
@@ -181,6 +193,9 @@ function(crema_pytest name expected_s)
   add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q ${arg_ONLY} ${arg_UNPARSED_ARGUMENTS} ${arg_EXCEPT})
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;CREMA_SUITE=${name};PYTHONDONTWRITEBYTECODE=1;PYTEST_TIMEOUT=${expected_s}"
                        TIMEOUT ${timeout_s} COST ${expected_s})
+  if(arg_NIGHTLY)
+    set_tests_properties(${name} PROPERTIES LABELS nightly)
+  endif()
 endfunction()
 
 # The default suites need only pytest and requests. The full suites below exclude these tests.
@@ -207,8 +222,8 @@ crema_pytest(contract 1000 ${contracts} EXCEPT ${default_api} ${default_operatio
 crema_pytest(contract:cluster 600 ${contracts} --cluster restarting)
 crema_pytest(contract:shards 600 ${contracts} --cluster steady --shards 3)
 crema_pytest(contract:standalone-shards 300 ${contracts} --shards 3)
-crema_pytest(contract:replicas 600 ${contracts} --cluster steady --shards 3 --replicas 2)
-crema_pytest(contract:microservices 600 ${contracts} --microservices)
+crema_pytest(contract:replicas 600 NIGHTLY ${contracts} --cluster steady --shards 3 --replicas 2)
+crema_pytest(contract:microservices 600 NIGHTLY ${contracts} --microservices)
 crema_pytest(drills 900 EXCEPT ${default_drills})
 crema_pytest(containers 600)
 crema_pytest(packages 600)
@@ -227,49 +242,49 @@ crema_add_program(baskets SOURCES ${CMAKE_SOURCE_DIR}/tests/nested/main.cpp MODU
 target_link_libraries(baskets PRIVATE crema_flags)
 target_compile_options(baskets PRIVATE -O0)
 crema_pytest(nested 60)
-crema_pytest(kafka 1800 -m long ONLY modules/kafka/tests)
+crema_pytest(kafka 1800 NIGHTLY -m long ONLY modules/kafka/tests)
 crema_pytest(kafka:everyday 600 -m "not long" ONLY modules/kafka/tests)
 crema_pytest(kubernetes 1200)  # the first run on a machine compiles Helm and the Kubernetes API
-crema_pytest(crash 900 --rounds 30)
+crema_pytest(crash 900 NIGHTLY --rounds 30)
 crema_pytest(crash:everyday 300 --rounds 4 EXCEPT ${default_crash})
 crema_pytest(payments 300)
 crema_pytest(subscriptions 120 ONLY examples/subscriptions/tests)
 crema_pytest(scanner 120 ONLY examples/scanner/tests)
 crema_pytest(cafe 600 -k "not _pages.py" ONLY examples/cafe/tests)
-crema_pytest(cafe:proof 2700 --orders 10000 ONLY examples/cafe/tests/test_proof.py)
-# The web UI: type checks, style checks and unit tests in its build directory, and browser tests of all pages.
+crema_pytest(cafe:proof 2700 NIGHTLY --orders 10000 ONLY examples/cafe/tests/test_proof.py)
+# The web UI: browser tests of all pages. web:console also checks the types and the style, and runs the unit tests.
 if(CREMA_WEB)
-  add_test(NAME "pages: types, style and units" COMMAND ${CMAKE_SOURCE_DIR}/tools/check-pages.sh ${CMAKE_BINARY_DIR}/checked_web check test)
-  set_tests_properties("pages: types, style and units" PROPERTIES COST 60)
   file(GLOB pages_of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_pages.py)
   set(everyday "test_welcome or test_cafeteria or test_intents")
   crema_pytest(web:everyday 700 ${pages_of_systems} -m "not drill" -k ${everyday})
   crema_pytest(web:systems 900 ${pages_of_systems} -m "not drill" -k "_pages.py and not (${everyday})")
   crema_pytest(web:cafe 900 -k "_pages.py and not test_whole_day" ONLY examples/cafe/tests)
-  crema_pytest(web:day 1500 ONLY examples/cafe/tests/test_whole_day_pages.py)
+  crema_pytest(web:day 1500 NIGHTLY ONLY examples/cafe/tests/test_whole_day_pages.py)
   crema_pytest(web:freshness 900 -m "not drill" -k test_freshness)
   crema_pytest(web:console 900 -m "not drill" -k "not (_pages.py or test_freshness or ${everyday})")
   crema_pytest(library:pages 500 ONLY tests/library/test_own_pages.py tests/library/test_cafe.py)
-  crema_pytest(site 600)
+  crema_pytest(site 600 NIGHTLY)
   # Chromium aborts its requests when the machine gains or loses a network address (ERR_NETWORK_CHANGED). These suites add addresses.
   foreach(suite containers crash crash:everyday packages)
     foreach(browser web:everyday web:cafe web:day web:systems web:freshness web:console library:pages site)
       set_property(TEST ${suite} ${browser} APPEND PROPERTY RESOURCE_LOCK "${suite} or ${browser}")
     endforeach()
   endforeach()
-  set_property(TEST "pages: types, style and units" web:console APPEND PROPERTY RESOURCE_LOCK checked_web)  # both rebuild that directory
 endif()
 # Third-party tools, run against each system separately.
 foreach(system none cafe ${systems})
   crema_pytest(tools:${system} 300 --system ${system} -k "not test_schemathesis_finds and not test_every_operation")
+  if(NOT system STREQUAL none AND NOT system STREQUAL cafeteria)
+    set_tests_properties(tools:${system} PROPERTIES LABELS nightly)
+  endif()
 endforeach()
-crema_pytest(tools:schemathesis 1200 -k test_schemathesis_finds)
+crema_pytest(tools:schemathesis 1200 NIGHTLY -k test_schemathesis_finds)
 crema_pytest(tools:clients 600 ONLY tests/tools/test_every_operation.py)
 
 crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")
 crema_pytest(library 1100 -m builds EXCEPT tests/library/test_own_pages.py tests/library/test_cafe.py)
-crema_pytest(library:subproject 1200 -m long)
+crema_pytest(library:subproject 1200 NIGHTLY -m long)
 
 if(CREMA_SANITIZE MATCHES fuzzer)
   add_subdirectory(fuzz)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs scripts of web/package.json on a copy of web/ and of the systems' pages, so that nothing is installed among the sources.
-#   tools/check-pages.sh DIRECTORY check test
+#   tools/check-pages.sh DIRECTORY types check test      types needs running nodes (web/types.mjs)
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)

@@ -16,12 +16,12 @@ write_manual() {
   "$binary" "$@" --help | sed -e 's/\\/\\\\/g' -e 's/-/\\-/g' -e "s/^[.']/\\\\\\&&/" | awk -v name="$name" -v version="$version" '
     NR == 1 { printf ".TH %s 1 \"\" \"%s\"\n.SH NAME\n%s \\- %s\n", toupper(name), version, name, $0; next }
     sub(/^Usage: /, "") { print ".SH SYNOPSIS\n.nf" }
-    /^[A-Z][a-z]+:$/ { sub(/:/, ""); print ".SH " toupper($0) "\n.nf"; next }
+    /^[A-Z][a-z]+( commands)?:$/ { sub(/:/, ""); print ".SH " toupper($0) "\n.nf"; next }
     { print }
     END { print ".SH SEE ALSO\n.nf\ncrema(1). The settings: crema config explain" }' | gzip -9n >"$directory/$name.1.gz"
 }
 
 write_manual crema
-for command in $("$binary" --help | sed -n '/^Subcommands:/,/^$/s/^  \([a-z]*\) .*/\1/p'); do
+for command in $("$binary" --help | sed -n '/commands:$/,/^$/s/^  \([a-z]*\) .*/\1/p'); do
   write_manual "crema-$command" "$command"
 done

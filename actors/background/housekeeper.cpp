@@ -20,7 +20,7 @@ constexpr milliseconds look_every{5000};
 constexpr std::size_t keys_per_look = 1000;
 // If at least one key in this many has expired, the next batch is scanned immediately. Removal then keeps up with any insert rate, and the
 // table stays close to its live size.
-constexpr std::size_t in_a_hurry = 4;
+constexpr std::size_t expired_one_in = 4;
 constexpr std::uint64_t scrubbed_at_once = 128U << 10U;  // bytes; a fraction of a millisecond, excluding disk time
 constexpr std::uint64_t damage_lines_max = 100;          // log lines per scrub round
 struct look_after {};
@@ -105,19 +105,19 @@ class housekeeper : public base_actor {
       bool there = at->seek(looked_up_to_);
       for (; there && looked_at < keys_per_look; ++looked_at, there = at->next()) {
         looked_up_to_ = std::string(at->key()) + '\0';
-        if (const auto over = over_since(*at)) forgotten.emplace_back(at->key(), *over);
+        if (const auto over = expired_sequence(*at)) forgotten.emplace_back(at->key(), *over);
       }
       if (!there) looked_up_to_.clear();
     }
     if (forgotten.empty() && request.derived.meta.empty()) return;
-    const keys_forgotten some{!forgotten.empty() && forgotten.size() * in_a_hurry >= looked_at};
+    const keys_forgotten some{!forgotten.empty() && forgotten.size() * expired_one_in >= looked_at};
     for (const auto& [key, sequence] : forgotten) forgotten_up_to_ = std::max(forgotten_up_to_, sequence);
     if (!forgotten.empty()) request.derived.meta.emplace_back(storage::forgotten_key(), storage::number_key(forgotten_up_to_));
     forgetting_ = shared_.journal.append_and_notify(std::move(request), this, some) != nullptr;
   }
 
   // Returns the sequence of the entry's record if the key has expired. An unreadable entry is kept and skipped.
-  std::optional<std::uint64_t> over_since(const storage::cursor& at) const {
+  std::optional<std::uint64_t> expired_sequence(const storage::cursor& at) const {
     try {
       const auto entry = storage::decode_idempotency(at.value());
       const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;

@@ -19,7 +19,7 @@ namespace crema::actors {
 namespace {
 
 constexpr std::size_t records_per_write = 2000;
-constexpr milliseconds look_at_stall_every{50};
+constexpr milliseconds stall_check_interval{50};
 constexpr milliseconds look_for_built_views_every{20};
 constexpr int rounds_between_writes = 16;            // of a busy journal
 constexpr std::uint64_t events_worth_a_write = 256;  // more would leave the processor's cache while they wait
@@ -27,7 +27,7 @@ constexpr std::uint64_t events_worth_a_write = 256;  // more would leave the pro
 struct written {};
 struct round_passed {};
 struct resume_reading {};
-struct look_whether_over {};
+struct check_stall {};
 struct look_for_built_views {};
 
 class projector : public base_actor {
@@ -61,9 +61,9 @@ class projector : public base_actor {
                     is_check_scheduled_ = false;
                     work();
                   },
-                  [this](look_whether_over) {
+                  [this](check_stall) {
                     if (shared_.faults.lasts(stalled_by_, shared_.time.steady_ms()))
-                      return send_after(this, look_at_stall_every, look_whether_over{});
+                      return send_after(this, stall_check_interval, check_stall{});
                     stalled_by_ = 0;
                     work();
                   });
@@ -154,7 +154,7 @@ class projector : public base_actor {
     if (stalled_by_ != 0 || !shared_.faults.watching()) return stalled_by_ != 0;
     if (const auto hit = shared_.faults.at_projector(context_.index, shared_.time.steady_ms())) {
       stalled_by_ = hit->fault;
-      send_after(this, look_at_stall_every, look_whether_over{});
+      send_after(this, stall_check_interval, check_stall{});
     }
     return stalled_by_ != 0;
   }

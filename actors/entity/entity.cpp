@@ -635,7 +635,7 @@ void entity::release_answer(append_request& request, const delivery_ptr& d) {
 
 // Whether the record sends a message to an aggregate with the same number that can be pending. That aggregate's record is then urgent, and
 // both share a commit.
-bool entity::passes_wait_on(const storage::journal_record& r) const {
+bool entity::wakes_pending_aggregate(const storage::journal_record& r) const {
   return std::ranges::any_of(r.messages, [&](const auto& m) {
     return m.to.id == who_.id && m.to.context != declaration().index && shared_.system.contexts[m.to.context].is_pending;
   });
@@ -646,7 +646,7 @@ std::shared_ptr<const storage::journal_record> entity::append(append_request&& r
   request.guard = who_.guard;
   // An ask's step waits for its asker's record. A client may be waiting for a call's result, or for a pending aggregate.
   const bool may_be_awaited = d.is_external_fact() || was_pending;
-  request.deferrable = !d.is<delivery::request>() && (!may_be_awaited || passes_wait_on(*request.record));
+  request.deferrable = !d.is<delivery::request>() && (!may_be_awaited || wakes_pending_aggregate(*request.record));
   const bool consumes = request.record && !request.record->consumed.empty();
   if (d.is<delivery::undo>()) std::ranges::copy(d.as<delivery::undo>().discards, std::back_inserter(request.record->messages));
   shared_.contexts[declaration().index].recorded.add(who_.id);  // first: its next activation looks for its row

@@ -194,7 +194,7 @@ class entity : public base_actor {
   void conclude(delivery& d, const std::shared_ptr<const storage::journal_record>& written, const value& answer);
   void refuse(const delivery_ptr& d, rejection why);
   void depend_on_own_records(delivery& d) const noexcept;
-  bool passes_wait_on(const storage::journal_record& r) const;
+  bool wakes_pending_aggregate(const storage::journal_record& r) const;
   std::shared_ptr<const storage::journal_record> append(append_request&& request, delivery& d, bool was_pending = false);
   std::shared_ptr<storage::journal_record> make_record(const delivery& d, timestamp at) const;
   void add_messages(std::vector<storage::stored_message>& all, const delivery& d, const outcome& o, timestamp at) const;

@@ -215,6 +215,7 @@ class command_line {
         command->add_option("--token", args_.token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
       command->add_flag("--json", args_.json, "Print JSON");
     }
+    for (auto* const command : app_.get_subcommands([](CLI::App*) { return true; })) command->group(heading_of(command->get_name()));
     app_.footer(examples);  // last: a command begins with the footer that its parent has by then
   }
 
@@ -317,6 +318,18 @@ class command_line {
     to.add_flag_callback(
           "--all", [this] { args_.system.clear(); }, "All systems, each under its name as a path prefix")
         ->excludes("SYSTEM");
+  }
+
+  // Groups the commands by task in --help. The manuals and the shell's completion find them under headings that end with "commands:".
+  static std::string heading_of(std::string_view command) {
+    const auto is_one_of = [&](std::initializer_list<std::string_view> names) { return std::ranges::count(names, command) > 0; };
+    if (is_one_of({"serve", "config", "cluster", "new", "version"})) return "Setup commands";
+    if (is_one_of({"health", "supervisors", "actors", "holds", "schedules", "books", "events", "trace"})) return "Inspection commands";
+    if (is_one_of({"context", "outbox", "calls", "deadletters"})) return "Repair commands";
+    if (is_one_of({"export", "verify", "backup", "restore", "check-upgrade", "forget"})) return "Data commands";
+    if (is_one_of({"certs", "token", "key", "audit"})) return "Security commands";
+    if (is_one_of({"fault", "drill"})) return "Testing commands";
+    return "Other commands";
   }
 
   static void fill_in_footers(CLI::App& command, const example_names& names) {

@@ -17,7 +17,7 @@ _crema() {
   # Long option names, then the first word of each subcommand, and the allowed values of positional arguments.
   mapfile -t COMPREPLY < <(compgen -W "$(sed -n \
     -e 's/^  \(-.,\)\{0,1\}\(--[a-z-]*\).*/\2/p' \
-    -e '/^Subcommands:/,/^$/s/^  \([a-z]*\) .*/\1/p' \
+    -e '/commands:$/,/^$/s/^  \([a-z]*\) .*/\1/p' \
     -e '/^Positionals:/,/^$/s/^  .*:{\(.*\)}.*/\1/p' <<<"$help" | tr , ' ')" -- "$word")
 }
 complete -o default -F _crema crema

@@ -25,11 +25,11 @@ constexpr std::uint64_t merged_bytes_max = 4U << 20U;
 // The key of the last batch that was sent from this directory. After a restart, no commit in the buffer may overlap with it.
 constexpr auto last_batch_file_name = "last-batch";
 // Where the backup ended when this node found it foreign. Otherwise a copy of the data would take it over once it had more commits.
-constexpr auto foreign_end_file_name = "foreign-backup";
+constexpr auto diverged_tip_file_name = "foreign-backup";
 
-std::optional<std::uint64_t> read_foreign_end(const std::filesystem::path& directory) {
+std::optional<std::uint64_t> read_diverged_tip(const std::filesystem::path& directory) {
   std::uint64_t index = 0;
-  return std::ifstream(directory / foreign_end_file_name) >> index ? std::optional(index) : std::nullopt;
+  return std::ifstream(directory / diverged_tip_file_name) >> index ? std::optional(index) : std::nullopt;
 }
 
 // The clock may have been set back.
@@ -100,12 +100,12 @@ bool backup_writer::contradicts_buffer(const backup_catalog& stored, const commi
   return false;
 }
 
-bool backup_writer::has_foreign_end(const backup_catalog& stored) const {
+bool backup_writer::is_diverged(const backup_catalog& stored) const {
   const auto tips = stored.tips();
   if (tips.empty()) return false;
   const auto& last = tips.front();
   if (own_digest(last.end) && last.digest != 0) return contradicts_buffer(stored, last);
-  return last.end > parts_.commits.held().end || read_foreign_end(parts_.directory);
+  return last.end > parts_.commits.held().end || read_diverged_tip(parts_.directory);
 }
 
 std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& stored) const {
@@ -130,7 +130,7 @@ bool backup_writer::check_conflict(const backup_catalog& stored, agreeing_batche
 void backup_writer::send_sample(std::uint64_t now_ms) {
   const auto start = std::max(sampled_end_, parts_.commits.held().start);
   const auto commits = parts_.commits.after(start, object_bytes);
-  if (start >= foreign_end_ || !commits || commits->empty()) return;
+  if (start >= diverged_tip_ || !commits || commits->empty()) return;
   const commit_batch sample{.end = start + commits->size(), .start = start, .at_ms = now_ms, .id = parts_.random(), .writer = parts_.id};
   put(sample.key(), batch_content(*commits));
   sampled_end_ = sample.end;
@@ -140,23 +140,23 @@ bool backup_writer::is_check_due(std::uint64_t now_ms) const {
   if (!checked_at_ms_) return true;
   const auto tip = chain().tip;
   const bool is_idle = tip && parts_.commits.held().last_change <= tip->end && !has_unchecked_changes_;
-  return (!is_idle || foreign_end_ || has_conflict_ || check_error_) && are_apart(*checked_at_ms_, now_ms, check_interval);
+  return (!is_idle || diverged_tip_ || has_conflict_ || check_error_) && are_apart(*checked_at_ms_, now_ms, check_interval);
 }
 
 // It lists only what follows the previous check. expire() checks the whole chain.
 void backup_writer::check_store(std::uint64_t now_ms) {
   const auto start = parts_.commits.held().start;
-  const auto from = std::min(checked_start_.value_or(start), read_foreign_end(parts_.directory).value_or(start));
+  const auto from = std::min(checked_start_.value_or(start), read_diverged_tip(parts_.directory).value_or(start));
   const backup_catalog stored(list_to_end(parts_.objects, folder_, folder_ + std::string(batches_folder) + to_hex(number_key(from))),
                               folder_);
   if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);
   has_conflict_ = check_conflict(stored);
-  foreign_end_ = has_foreign_end(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
+  diverged_tip_ = is_diverged(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
   if (!chain().tip) {
-    if (const auto tip = find_own_tip(stored); foreign_end_ && !tip) {
-      replace_file(parts_.directory / foreign_end_file_name, std::to_string(*foreign_end_));
+    if (const auto tip = find_own_tip(stored); diverged_tip_ && !tip) {
+      replace_file(parts_.directory / diverged_tip_file_name, std::to_string(*diverged_tip_));
     } else {
-      remove_file(parts_.directory / foreign_end_file_name);
+      remove_file(parts_.directory / diverged_tip_file_name);
       send_ancestors(now_ms);
       const std::lock_guard lock(mutex_);
       chain_.tip = tip;
@@ -193,11 +193,11 @@ bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last) {
     check_error_ = std::current_exception();
     checked_at_ms_ = now_ms;
   }
-  const bool is_refused = foreign_end_ && !chain().tip;
+  const bool is_refused = diverged_tip_ && !chain().tip;
   if (is_refused && !has_conflict_) send_sample(now_ms);
   const bool is_restorable = !is_refused && extend_chain(now_ms, is_last);
   if (has_conflict_) report_conflict(parts_.id);
-  if (foreign_end_) refuse_foreign_backup();
+  if (diverged_tip_) refuse_foreign_backup();
   if (check_error_) std::rethrow_exception(check_error_);
   return is_restorable;
 }
@@ -340,7 +340,7 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
   const auto own = chain();
   const backup_catalog stored(list_to_end(parts_.objects, folder_), folder_);
   if (check_conflict(stored, &agreeing_)) report_conflict(parts_.id);
-  if (has_foreign_end(stored)) refuse_foreign_backup();
+  if (is_diverged(stored)) refuse_foreign_backup();
   if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
   remove(folder_, stored.abandoned(own.next_base ? own.next_base->id : 0, now_ms));
   const auto needed = stored.best_chain();

@@ -81,7 +81,7 @@ class backup_writer {
   void remove(const std::string& folder, const std::vector<std::string>& keys);
   std::optional<std::uint64_t> own_digest(std::uint64_t index) const;
   bool contradicts_buffer(const backup_catalog& stored, const commit_batch& tip) const;
-  bool has_foreign_end(const backup_catalog& stored) const;
+  bool is_diverged(const backup_catalog& stored) const;
   std::optional<commit_batch> find_own_tip(const backup_catalog& stored) const;
   bool check_conflict(const backup_catalog& stored, agreeing_batches* known = nullptr);
   bool is_check_due(std::uint64_t now_ms) const;
@@ -104,7 +104,7 @@ class backup_writer {
   std::string sent_erasures_;
   std::optional<std::uint64_t> checked_at_ms_;
   std::optional<std::uint64_t> checked_start_;  // of the buffer, at that check
-  std::optional<std::uint64_t> foreign_end_;    // of the backup, at that check
+  std::optional<std::uint64_t> diverged_tip_;   // of the backup, at that check
   std::exception_ptr check_error_;              // of that check
   bool has_conflict_ = false, has_unchecked_changes_ = false;
   std::deque<sent_batch> recent_;  // the end of the chain, as far as it may still be merged

@@ -50,7 +50,8 @@ TEST_CASE(
 }
 
 TEST_CASE(
-    "crash: given orders being canceled, when the node dies at any step, then what was acknowledged is there and the saga is finished") {
+    "crash: given orders being canceled, when the node dies at any step, then what was acknowledged is there and the saga is finished",
+    "[nightly]") {
   crash_everywhere(cancel_orders());
 }
 

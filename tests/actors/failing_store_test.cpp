@@ -77,11 +77,12 @@ void fail_everywhere(const scenario& story) {
 
 TEST_CASE(
     "failing disk: given orders being placed, when any operation fails, then what was acknowledged is there after the restart and nothing "
-    "is there by halves") {
+    "is there by halves",
+    "[nightly]") {
   fail_everywhere(place_orders());
 }
 
-TEST_CASE("failing disk: given orders being canceled, when any operation fails, then the saga is finished after the restart") {
+TEST_CASE("failing disk: given orders being canceled, when any operation fails, then the saga is finished after the restart", "[nightly]") {
   fail_everywhere(cancel_orders());
 }
 

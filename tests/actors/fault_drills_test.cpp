@@ -445,7 +445,8 @@ TEST_CASE("faults: given a zombie, then liveness fails while orders go on, until
   CHECK(n.killed == 1);
 }
 
-TEST_CASE("faults: given any link, any kind and any seed, when it strikes half the time, then each has one answer and the books balance") {
+TEST_CASE("faults: given any link, any kind and any seed, when it strikes half the time, then each has one answer and the books balance",
+          "[nightly]") {
   for (const auto& story : all_scenarios())
     for (const auto& sender : used_contexts(story.system()))
       for (const auto& receiver : used_contexts(story.system()))

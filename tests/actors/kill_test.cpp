@@ -87,11 +87,13 @@ void cut_everywhere(const scenario& story) {
 
 }  // namespace
 
-TEST_CASE("kill: given orders being placed, when any actor is killed at any step, then each has one answer and the books balance") {
+TEST_CASE("kill: given orders being placed, when any actor is killed at any step, then each has one answer and the books balance",
+          "[nightly]") {
   cut_everywhere(place_orders());
 }
 
-TEST_CASE("kill: given orders being canceled, when any actor is killed at any step, then each has one answer and the books balance") {
+TEST_CASE("kill: given orders being canceled, when any actor is killed at any step, then each has one answer and the books balance",
+          "[nightly]") {
   cut_everywhere(cancel_orders());
 }
 

@@ -75,13 +75,15 @@ void stop_everywhere(const scenario& story) {
 }  // namespace
 
 TEST_CASE(
-    "stopped context: given orders being canceled, when any context is stopped at any step and started later, then the saga is finished") {
+    "stopped context: given orders being canceled, when any context is stopped at any step and started later, then the saga is finished",
+    "[nightly]") {
   stop_everywhere(cancel_orders());
 }
 
 TEST_CASE(
     "stopped context: given orders being placed, when any context is stopped at any step and started later, then each order is whole or "
-    "not there") {
+    "not there",
+    "[nightly]") {
   stop_everywhere(place_orders());
 }
 

@@ -64,7 +64,7 @@ def test_the_build_needs_nothing_of_this_repository(followed):
 def test_the_program_speaks_of_itself(followed):
     program = followed.directory / "build/tickets"
     said = output_of(program, "--help")
-    commands = re.findall(r"^  ([a-z]+)  ", said.partition("Subcommands:")[2].partition("\n\n")[0], re.MULTILINE)
+    commands = re.findall(r"^  ([a-z]+)  ", said.partition("Examples:")[0], re.MULTILINE)
     assert {"serve", "verify", "backup", "restore", "trace"} <= set(commands) and "new" not in commands
     said += "".join(output_of(program, command, "--help") for command in commands) + output_of(program, "config", "explain")
     assert not re.findall(r".*(?:(?<![/\w])crema (?!data)[a-z]|cafeteria|hotel|breakfast|\{system\}).*", said)

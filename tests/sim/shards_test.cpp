@@ -47,7 +47,8 @@ TEST_CASE("shards: given replicas that move among three nodes that fail in every
   check_moving_replicas(3);
 }
 
-TEST_CASE("shards: given replicas that move among five nodes that fail in every way, then nothing is lost and no read is stale") {
+TEST_CASE("shards: given replicas that move among five nodes that fail in every way, then nothing is lost and no read is stale",
+          "[nightly]") {
   check_moving_replicas(5);
 }
 

@@ -72,7 +72,7 @@ TEST_CASE("simulation: the same seed produces the same hash on a cluster") {
   }
 }
 
-TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, then it is found in every system that has it") {
+TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, then it is found in every system that has it", "[nightly]") {
   int broken = 0;
   for (const auto& name : canary_names())
     for (const auto& s : all_workloads()) {

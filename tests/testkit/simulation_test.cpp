@@ -72,7 +72,7 @@ TEST_CASE("kit: given a book that does not balance, then one request without a f
   CHECK(simulation(with(bug::none)).run().runs == 1);
 }
 
-TEST_CASE("kit: given an ask without its undo, then a seed finds it, on one node and on a cluster") {
+TEST_CASE("kit: given an ask without its undo, then a seed finds it, on one node and on a cluster", "[slow]") {
   simulation s(with(bug::no_undo));
   s.nodes(GENERATE(1U, 3U));
   CHECK_THAT(found_and_repeated(s).violations.at(0), Contains("book"));

@@ -1,14 +1,14 @@
-"""The TypeScript types of the pages match the node's OpenAPI documents."""
+"""The pages are checked against the types of the nodes' OpenAPI documents, and their unit tests run."""
 
 import subprocess
 
 from crema import BINARY, REPOSITORY
 
 
-def test_the_types_are_those_of_the_documents(make_node):
+def test_types_style_and_units(make_node):
     node = make_node({"faults.enabled": "true", "http.managementToken": "types"}, system="--all")
     cafe = make_node(system="cafe")
     pages = BINARY.parent / "checked_web"
-    subprocess.run([REPOSITORY / "tools/check-pages.sh", pages, "check"], check=True, timeout=600)  # with the packages that types are made with
-    done = subprocess.run(["node", "types.mjs", "--check", node.base, cafe.base], cwd=pages / "web", capture_output=True, text=True, timeout=120)
-    assert done.returncode == 0, done.stderr
+    subprocess.run([REPOSITORY / "tools/check-pages.sh", pages], check=True)
+    for script in (["types", "--", node.base, cafe.base], ["check"], ["test"]):
+        subprocess.run(["npm", "run", "--silent", *script], cwd=pages / "web", check=True)

@@ -5,7 +5,7 @@ set -euo pipefail
 
 kit=$1 copy=$2
 mkdir -p "$copy"
-find "$copy" -mindepth 1 -maxdepth 1 ! -name node_modules -exec rm -rf {} +
+find "$copy" -mindepth 1 -maxdepth 1 ! -name node_modules ! -name schema.d.ts -exec rm -rf {} +  # types.mjs writes the latter
 tar -C "$kit" --exclude=./node_modules --exclude=./dist --exclude=./generic --mode=u+w -chf - . | tar -C "$copy" --no-same-owner -xf -
 cd "$copy"
 

@@ -1,6 +1,6 @@
 // The responses of the management API.
 
-import type { components } from "../core/schema";
+import type { components } from "../schema";
 
 type Schemas = components["schemas"];
 

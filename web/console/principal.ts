@@ -1,7 +1,7 @@
 // Who made a change, in words.
 
-import type { components } from "../core/schema";
 import { texts } from "../core/texts";
+import type { components } from "../schema";
 
 type Principal = components["schemas"]["recordedPrincipal"];
 

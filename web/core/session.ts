@@ -1,9 +1,9 @@
 // The signed-in user, if the node requires sign-in. The node enforces permissions; pages only hide what it would reject.
 
 import { batch, signal } from "@preact/signals";
+import type { components } from "../schema";
 import { actAs, forgetIntents } from "./intents";
 import { read, request, sleep, unauthorized } from "./node";
-import type { components } from "./schema";
 import { prefix } from "./site";
 
 type Session = components["schemas"]["session"];

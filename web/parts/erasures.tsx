@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { exactTime, parseTime } from "../core/format";
 import { useLoaded } from "../core/live";
 import { ask, request } from "../core/node";
-import type { components } from "../core/schema";
+import type { components } from "../schema";
 import { Act } from "./act";
 import { say } from "./erasure_texts";
 import { type Field, Form, type Values } from "./form";

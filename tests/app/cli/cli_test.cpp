@@ -83,12 +83,11 @@ std::vector<described_command> commands_from(const std::vector<std::string>& pat
     if (found[1].matched) all.front().words.push_back(found[1]);
     all.front().words.push_back(found[2] == "UINT" ? "1" : "order/1");
   });
-  const auto list = help.find("\nSubcommands:\n");
-  if (list == std::string::npos) return all;
-  each(help.substr(list, help.find("\n\n", list) - list), name, [&](const std::smatch& found) {
-    const auto below = commands_from(with(path, found[1]));
-    all.insert(all.end(), below.begin(), below.end());
-  });
+  for (auto list = help.find("commands:\n"); list != std::string::npos; list = help.find("commands:\n", list + 1))
+    each(help.substr(list, help.find("\n\n", list) - list), name, [&](const std::smatch& found) {
+      const auto below = commands_from(with(path, found[1]));
+      all.insert(all.end(), below.begin(), below.end());
+    });
   return all;
 }
 

@@ -810,7 +810,7 @@ TEST_CASE("verify: given a view that searches rows whose numbers are out of orde
   system.views[lines].projections.front().apply = [](row_store& all, const void*, const event_meta& m) {
     const auto before = all.last("findByCupId", {std::int64_t{m.id % 2 == 0}});
     const auto id = m.id < 600 ? 5000 - m.id : m.id == 600 ? 9000 : 5000 + m.id;
-    all.put(id, value::of(line{m.id == 600 ? 2 : m.id % 2 == 0, before ? before.as<line>()->total + 1 : 0}));
+    all.put(id, value::of(line{m.id == 600 ? 2 : m.id % 2 == 0, before.state ? before.state.as<line>()->total + 1 : 0}));
   };
   const auto disk = make_memory_store();
   hand h(*disk);

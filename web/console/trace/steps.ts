@@ -1,7 +1,7 @@
 // Converts a causal tree to table rows and a sequence diagram. Pure.
 
 import { grouped } from "../../core/grouped";
-import type { components } from "../../core/schema";
+import type { components } from "../../schema";
 
 export type Tree = components["schemas"]["causalTree"];
 export type Step = components["schemas"]["causalStep"];
