@@ -1,4 +1,4 @@
-"""docs/operations.md, "External services": inspecting and managing calls, with the sandbox as the provider."""
+"""docs/errors/node/calls-wait.md: inspecting and managing calls, with the sandbox as the provider."""
 
 import json
 
