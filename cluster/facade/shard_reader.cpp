@@ -29,7 +29,7 @@ namespace crema::cluster {
 
 namespace {
 
-// What a node asks of a shard: the first byte of a question. FROZEN, with what follows and the answers.
+// What a node asks of a shard: the first byte of a question. FROZEN: docs/formats/peer-protocol.md has what follows, and the answers.
 enum class question : std::uint8_t {
   value = 1,    ///< of one key
   entries = 3,  ///< of a table, from a key on
