@@ -1,5 +1,5 @@
 // The benchmark baseline: a keep-alive HTTP server on Beast that does no work. It reads each request and returns a fixed JSON body of the
-// same size as crema's: an order (201 for a POST, otherwise 200), or ten rows for a target under /mypages.
+// same size as crema's: an order (201 for a POST, otherwise 200).
 //
 //   bare_server PORT [THREADS]     one thread per core by default, like crema's http.threads. Exits on SIGTERM and SIGINT.
 #include <algorithm>
@@ -16,7 +16,6 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <thread>
 #include <utility>
@@ -32,18 +31,6 @@ using asio::ip::tcp;
 constexpr std::string_view order =
     R"({"phoneNumber":"01012345678","productName":"coffee","qty":2,"amt":1000,"createTime":"2021-02-25T04:28:24.716+0000","status":"Ordered",)"
     R"("_links":{"self":{"href":"http://127.0.0.1:8080/orders/1"},"order":{"href":"http://127.0.0.1:8080/orders/1"}}})";
-
-const std::string& ten_rows() {
-  static const std::string all = [] {
-    std::string text = "[";
-    for (int n = 0; n < 10; ++n) {
-      if (n > 0) text += ',';
-      text += R"({"id":12345,"orderId":12345,"phoneNumber":"01012345678","productName":"coffee","qty":2,"amt":1000,"status":"Ordered"})";
-    }
-    return text + "]";
-  }();
-  return all;
-}
 
 class session : public std::enable_shared_from_this<session> {
  public:
@@ -68,7 +55,7 @@ class session : public std::enable_shared_from_this<session> {
     response_->set(http::field::content_type, "application/hal+json;charset=UTF-8");
     if (created) response_->set(http::field::location, "http://127.0.0.1:8080/orders/1");
     response_->keep_alive(request_.keep_alive());
-    response_->body() = request_.target().starts_with("/mypages") ? std::string_view(ten_rows()) : order;
+    response_->body() = order;
     response_->prepare_payload();
     http::async_write(stream_, *response_, [self = shared_from_this()](beast::error_code error, std::size_t) {
       if (error) return;

@@ -1,17 +1,14 @@
 // Fills a data directory with complete orders: order, payment, sale, drink, their rows in three views, and a notification each.
 //
-//   bulk_load [--year] DIRECTORY ORDERS [ORDERS_A_PHONE]
+//   bulk_load DIRECTORY ORDERS
 //
-// DIRECTORY is the argument of `crema serve --data`. Existing orders count towards ORDERS. Progress goes to stderr. With --year, the orders
-// are spread evenly over the days of 2025, with three products and 499 amounts; suite/rows/query.py loads the same into PostgreSQL.
+// DIRECTORY is the argument of `crema serve --data`. Existing orders count towards ORDERS. Progress goes to stderr.
 //
 // The loader runs a real node in this process and calls its system facade, without HTTP. The data is therefore exactly what a node writes,
 // including checksums, outbox and checkpoints; generated records would have to be kept in sync by hand. Many orders are in flight at once,
 // and each commit waits briefly for more, so that it contains thousands of records.
-// Phone numbers are scattered, like those of real customers. requests.lua has a copy of phone_of.
+// Phone numbers are scattered, like those of real customers.
 #include <algorithm>
-#include <array>
-#include <atomic>
 #include <charconv>
 #include <chrono>
 #include <condition_variable>
@@ -38,27 +35,6 @@ using namespace crema;
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t under_way_max = 8000;
-constexpr std::int64_t year_begins_ms = 1'735'689'600'000, day_ms = 86'400'000;
-constexpr std::uint64_t days = 365;
-
-// Follows the system clock until a simulated day is started. That day runs at high speed, and stops at its last millisecond.
-class time_lapse_clock final : public actors::clock {
- public:
-  void begin_day(std::uint64_t day) {
-    begun_us_ = steady_us();
-    midnight_ms_ = year_begins_ms + static_cast<std::int64_t>(day) * day_ms;
-  }
-  timestamp wall() const noexcept override {
-    constexpr std::int64_t ms_per_us = 10;
-    const std::int64_t midnight_ms = midnight_ms_, begun_us = begun_us_;
-    return midnight_ms == 0 ? machine_.wall() : timestamp{midnight_ms + std::min((steady_us() - begun_us) * ms_per_us, day_ms - 1)};
-  }
-  std::int64_t steady_us() const noexcept override { return machine_.steady_us(); }
-
- private:
-  actors::system_clock machine_;
-  std::atomic<std::int64_t> midnight_ms_ = 0, begun_us_ = 0;
-};
 
 class silent_sink final : public notification_sink {
  public:
@@ -72,11 +48,6 @@ std::string phone_of(std::uint64_t customer) {
   return text;
 }
 
-cafeteria::place_order varied_order(const std::string& phone, std::uint64_t n) {
-  constexpr std::array products{"coffee", "latte", "tea"};
-  return {phone, products[n % products.size()], 2, static_cast<std::int64_t>(1000 + n * 307 % 499 * 100)};
-}
-
 command_request request_of(cafeteria::place_order order, std::uint16_t context) {
   command_request r;
   r.context = context;
@@ -88,7 +59,6 @@ command_request request_of(cafeteria::place_order order, std::uint16_t context) 
 
 actors::runtime_settings settings_for_bulk() {
   actors::runtime_settings s;
-  s.clock_jump_min = days * 24h;
   s.batch_wait = 2ms;
   s.batch_items_max = 100000;
   s.active_max = 4 * under_way_max;
@@ -105,9 +75,7 @@ actors::runtime_settings settings_for_bulk() {
 
 class loader {
  public:
-  loader(const std::string& directory, bool is_year)
-      : is_year_(is_year), disk_(storage::open_node_store(directory, {})), node_(parts(), settings_for_bulk()) {
-    if (is_year_) time_.begin_day(0);
+  explicit loader(const std::string& directory) : disk_(storage::open_node_store(directory, {})), node_(parts(), settings_for_bulk()) {
     node_.start();
   }
   ~loader() { node_.stop(); }
@@ -115,17 +83,12 @@ class loader {
   loader& operator=(const loader&) = delete;
 
   /// Places orders until there are `count`, and waits until all are complete. Returns false if one was rejected; the reason is on stderr.
-  bool load(std::uint64_t count, std::uint64_t orders_a_phone) {
+  bool load(std::uint64_t count) {
     const auto context = system_.context_named("order").index;
     wait_until([this] { return node_.ready(); });
     first_ = rows({false, context});
     for (std::uint64_t n = first_; n < count; ++n) {
-      if (is_year_ && (n == first_ || n * days / count != (n - 1) * days / count)) {
-        wait_until([this] { return under_way_ == 0; });
-        time_.begin_day(n * days / count);
-      }
-      const auto phone = phone_of(n / orders_a_phone);
-      if (!place(request_of(is_year_ ? varied_order(phone, n) : cafeteria::place_order{phone, "coffee", 2, 1000}, context))) break;
+      if (!place(request_of(cafeteria::place_order{phone_of(n), "coffee", 2, 1000}, context))) break;
       if (n % 1000 == 0) show(n, count);
     }
     wait_until([this] { return under_way_ == 0; });
@@ -202,10 +165,9 @@ class loader {
                  static_cast<unsigned long long>(count), seconds, static_cast<double>(n - std::min(n, first_)) / std::max(seconds, 0.001));
   }
 
-  const bool is_year_;
   const system_declaration system_ = cafeteria::cafeteria();
   std::unique_ptr<storage::store> disk_;
-  time_lapse_clock time_;
+  actors::system_clock time_;
   telemetry::metrics metrics_;
   telemetry::trace_ring traces_{telemetry::trace_settings{}};
   actors::node node_;
@@ -229,18 +191,12 @@ std::optional<std::uint64_t> number(std::string_view text) {
 }  // namespace
 
 int main(int argc, char** argv) try {
-  const bool is_year = argc > 1 && std::string_view(argv[1]) == "--year";
-  if (is_year) {
-    --argc;
-    ++argv;
-  }
-  const auto orders = argc > 2 ? number(argv[2]) : std::nullopt;
-  const auto orders_a_phone = argc > 3 ? number(argv[3]) : 1;
-  if (!orders || !orders_a_phone || argc > 4) {
-    std::fputs("usage: bulk_load [--year] DIRECTORY ORDERS [ORDERS_A_PHONE]\n", stderr);
+  const auto orders = argc == 3 ? number(argv[2]) : std::nullopt;
+  if (!orders) {
+    std::fputs("usage: bulk_load DIRECTORY ORDERS\n", stderr);
     return 2;
   }
-  return loader(argv[1], is_year).load(*orders, *orders_a_phone) ? 0 : 1;
+  return loader(argv[1]).load(*orders) ? 0 : 1;
 } catch (const std::exception& e) {
   std::fprintf(stderr, "bulk_load: %s\n", e.what());
   return 1;

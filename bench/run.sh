@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs the benchmarks and prints the table of docs/benchmarks.md. Installs missing packages and builds the required programs.
+# Runs the benchmarks of docs/performance.md and prints a table. Installs missing packages and builds the required programs.
 #   bench/run.sh                          every row
-#   bench/run.sh post get --rounds 3      selected rows; --help lists rows and options
+#   bench/run.sh post rival --rounds 3    selected rows; --help lists rows and options
 #   bench/run.sh growth --scale 0.1       a quick run of a large row
 #   bench/run.sh draw DIRECTORY FILE…     charts from the output of --json FILE
 # CREMA_BIN selects another binary to measure. The benchmark programs are then taken from the bench/ directory next to it.
@@ -9,13 +9,13 @@ set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 "$source_dir/tools/install-deps.sh" bench >&2
-# Rows that need a browser or Java use the tests' installation.
-if [[ $# -eq 0 || " $* " == *" pages "* || " $* " == *" kafka "* ]]; then
+# The Kafka row needs Java clients, and uses the tests' installation.
+if [[ $# -eq 0 || " $* " == *" kafka "* ]]; then
   "$source_dir/tools/install-deps.sh" all >&2
   "$source_dir/tests/tools/install.sh"
 fi
 export PYTHONPATH="$source_dir/bench:$source_dir/tests/support" PYTHONDONTWRITEBYTECODE=1
 [[ ${1:-} == draw ]] && exec /usr/bin/python3 -m suite.charts "${@:2}"
 
-[[ -n ${CREMA_BIN:-} ]] || "$source_dir/tools/build.sh" release installable cafe subscriptions subscriptions_v1 warehouse embedded bare_server many_customers commit_cost bulk_load backup_day crema_profiled >&2
+[[ -n ${CREMA_BIN:-} ]] || "$source_dir/tools/build.sh" release crema cafe bench >&2
 exec /usr/bin/python3 -m suite "$@"

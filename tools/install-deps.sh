@@ -51,7 +51,7 @@ command -v mvn >/dev/null || all_packages+=(maven)
 # python3-munkres: one of two that matplotlib's fonts take; the other, which apt tries first, needs a Boost that the build's excludes.
 bench_packages=(
   python3 python3-requests python3-matplotlib python3-munkres
-  wrk linux-perf valgrind libbenchmark-dev nginx postgresql
+  wrk valgrind postgresql
 )
 
 package_packages=(dpkg-dev file git python3)

@@ -15,21 +15,21 @@ from suite.rows import ROWS
 
 
 def options_of(arguments):
-    parser = argparse.ArgumentParser(prog="bench/run.sh", description="Measures Crema; docs/benchmarks.md explains each row.",
+    parser = argparse.ArgumentParser(prog="bench/run.sh", description="Measures Crema; docs/performance.md explains each row.",
                                      epilog="Exit codes: 0 done; 1 a row failed, or a goal was missed with --check; 2 usage.")
     parser.add_argument("rows", nargs="*", metavar="row", help=f"any of {', '.join(ROWS)}; default: all")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=8, help="duration of each measurement")
-    parser.add_argument("--scale", type=float, default=1.0, help="size of the large rows: 0.1 for a quick run, 5 for five million orders")
+    parser.add_argument("--scale", type=float, default=1.0, help="size of the large rows: 0.1 for a quick run, 5 for five times the orders")
     parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write the results as JSON")
     parser.add_argument("--check", action="store_true", help="exit with 1 if a goal is missed")
     parser.add_argument("--check-gates", action="store_true",
-                        help="exit with 1 if a gate is missed: POST 0.12 and GET 0.4 of the bare server, p99 of POST 40 ms")
+                        help="exit with 1 if a gate is missed: post reaches 0.12 of the bare server, with a p99 of at most 40 ms")
     parser.add_argument("--directory", type=pathlib.Path, default=crema.BINARY.parent / "bench-data",
                         help="the data directory, on the disk to be measured")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a Crema setting for every row")
     parser.add_argument("--before", type=pathlib.Path, metavar="PROGRAM",
-                        help="for the rows restore, before, cpu, overload and isolation, instead of building an earlier commit; count, scale and outage then measure it, too")
+                        help="another build to compare with: a crema for count, isolation, restore and scale, or a cafe for reconcile")
     options = parser.parse_args(arguments)
     if options.before and not options.before.is_file():
         parser.error(f"--before: there is no file {options.before}")

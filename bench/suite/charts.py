@@ -1,4 +1,4 @@
-"""Draws the charts of docs/benchmarks.md from --json output, and prints its tables.
+"""Draws the charts of docs/performance.md from --json output, and prints the figures.
 
     bench/run.sh draw DIRECTORY FILE…     a row in a later file replaces the same row in an earlier file
 """
@@ -8,7 +8,7 @@ import sys
 
 import matplotlib
 
-from suite import flame
+from suite.figures import number
 from suite.results import merged, to_markdown
 
 matplotlib.use("svg")
@@ -25,37 +25,29 @@ def save(figure, file):
     matplotlib.pyplot.close(figure)
 
 
-def panel(axes, title, x_label, y_label, lines):
-    """lines: {legend: [(x, y)]}."""
-    for legend, points in lines.items():
-        axes.plot(*zip(*points), marker="o", markersize=3, label=legend)
-    axes.set(title=title, xlabel=x_label, ylabel=y_label)
-    axes.set_ylim(bottom=0)
-    axes.legend()
-
-
-def draw_overload(row, file):
-    figure, panels = matplotlib.pyplot.subplots(1, 2, figsize=SIZE, sharey=True)
-    for axes, (kind, title) in zip(panels, (("ask", "An ask to a slow context"), ("call", "A call to a slow external service"))):
-        panel(axes, title, "offered load / capacity", "accepted / capacity", row["detail"][kind])
-    panels[0].set_ylim(0, 1.15)
+def draw_rival(row, file):
+    ratios = [m for m in row["metrics"] if ", orders / " in m["name"]]
+    medians = [m["median"] for m in ratios]
+    figure, axes = matplotlib.pyplot.subplots(figsize=(SIZE[0], 1 + 0.5 * len(ratios)))
+    bars = axes.barh([m["name"].replace(", orders / ", ", against\n") for m in ratios], medians, capsize=3,
+                     xerr=[[m["median"] - m["min"] for m in ratios], [m["max"] - m["median"] for m in ratios]])
+    axes.bar_label(bars, map(number, medians), label_type="center", color="white")
+    axes.axvline(1, color="black", linestyle="--", linewidth=1)
+    axes.invert_yaxis()
+    axes.set(xlabel="Crema's orders a second / PostgreSQL's (above 1, Crema is faster)", axisbelow=True)
     save(figure, file)
 
 
 def draw_scale(row, file):
     figure, axes = matplotlib.pyplot.subplots(figsize=SIZE)
-    points = row["detail"]["processor time"]
-    panel(axes, "Processor time of an order", "shards", "µs", {"three nodes together": points})
-    axes.set(xticks=[shards for shards, _ in points], ylim=(0, 1.2 * max(time for _, time in points)))
+    shards, times_us = zip(*row["detail"]["processor time"])
+    axes.plot(shards, times_us, marker="o", markersize=3, label="three nodes together")
+    axes.set(title="Processor time of an order", xlabel="shards", ylabel="µs", xticks=shards, ylim=(0, 1.2 * max(times_us)))
+    axes.legend()
     save(figure, file)
 
 
-def draw_profile(row, file):
-    title = "POST /orders, 100 connections: samples of the node's processor time"
-    file.write_text(flame.to_svg(row["detail"]["folded"], title), encoding="utf-8")
-
-
-CHARTS = {"overload": draw_overload, "profile": draw_profile, "scale": draw_scale}
+CHARTS = {"rival": draw_rival, "scale": draw_scale}
 
 
 def main(arguments):

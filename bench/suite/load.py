@@ -38,14 +38,13 @@ def parse(said):
 
 
 class Wrk:
-    """A running wrk process. what: the arguments of requests.lua, such as "get", HIGHEST."""
+    """A running wrk process. what: the arguments of requests.lua, such as "again", PHONES."""
 
-    def __init__(self, port, *what, seed=1, connections=100, seconds=ENDLESS_S, timeout_s=10, scheme="http", token=None, order=None):
+    def __init__(self, port, *what, seed=1, connections=100, seconds=ENDLESS_S, timeout_s=10, order=None):
         line = ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", f"--timeout={timeout_s}s", "--latency", "-s", SCRIPT,
-                f"{scheme}://127.0.0.1:{port}", "--", seed, *what]
-        variables = {"AUTHORIZATION": token and f"Bearer {token}", "ORDER": order and json.dumps(order)}
+                f"http://127.0.0.1:{port}", "--", seed, *what]
         self.process = subprocess.Popen([str(part) for part in line], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                                        env={**os.environ, **{name: value for name, value in variables.items() if value}})
+                                        env={**os.environ, "ORDER": json.dumps(order)} if order else None)
 
     def running(self):
         return self.process.poll() is None

@@ -2,47 +2,42 @@
 
 import asyncio
 import dataclasses
-import itertools
 import json
 import random
 import re
 
-ORDER = '{"phoneNumber":"010%08d","productName":"coffee","qty":2,"amt":1000}'
-
 
 @dataclasses.dataclass(frozen=True)
 class Answer:
-    """Times are in seconds since the start of the load."""
+    """The time is in seconds since the start of the load."""
 
-    sent_s: float
     received_s: float
     status: int
-    body: bytes
 
 
-async def offer(port, per_second, seconds, seed, headers="", basket=None):
+async def offer(port, per_second, seconds, seed, basket):
     """Sends a Poisson stream of orders, and returns the Answers that arrived within `seconds`. `basket`: the body of every order."""
     clock, draw = asyncio.get_running_loop().time, random.Random(seed)
+    body = json.dumps(basket)
     began, idle, writers, answers, orders = clock(), [], [], [], []
 
-    async def order(number):
-        sent_s, body = clock() - began, json.dumps(basket) if basket else ORDER % (20_000_000 + number)
+    async def order():
         reader, writer = idle.pop() if idle else await asyncio.open_connection("127.0.0.1", port)
         writers.append(writer)
-        writer.write(f"POST /orders HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nContent-Type: application/json\r\n{headers}"
+        writer.write(f"POST /orders HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nContent-Type: application/json\r\n"
                      f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
         head = await reader.readuntil(b"\r\n\r\n")
-        content = await reader.readexactly(int(re.search(rb"Content-Length: (\d+)", head)[1]))
-        answers.append(Answer(sent_s, clock() - began, int(head[9:12]), content))
+        await reader.readexactly(int(re.search(rb"Content-Length: (\d+)", head)[1]))
+        answers.append(Answer(clock() - began, int(head[9:12])))
         idle.append((reader, writer))
 
     at_s = 0
-    for number in itertools.count():
+    while True:
         at_s += draw.expovariate(per_second)
         await asyncio.sleep(began + min(at_s, seconds) - clock())
         if at_s >= seconds:
             break
-        orders.append(asyncio.create_task(order(number)))
+        orders.append(asyncio.create_task(order()))
     for task in orders:
         if not task.cancel():
             task.result()  # a failed connection invalidates the run

@@ -15,12 +15,11 @@ def merged(files):
 
 
 def to_markdown(rows):
-    """The table as Markdown, one line per metric."""
-    lines = ["| row | what | median | range | goal | met |", "| --- | --- | --- | --- | --- | --- |"]
+    """One line per metric, with the result as docs/performance.md writes it."""
+    lines = ["| row | what | result |", "| --- | --- | --- |"]
     for name, row in rows.items():
         for m in row["metrics"]:
-            spread = f"{number(m['min'])} – {number(m['max'])}" if len(m["values"]) > 1 else ""
-            goal = "" if m["goal"] is None else ("≤ " if m["goal"]["atMost"] else "≥ ") + number(m["goal"]["value"])
-            verdict = "" if m["goal"] is None else "yes" if m["met"] else "**no**"
-            lines.append(f"| `{name}` | {m['name']} | {number(m['median'])} {m['unit']}".rstrip() + f" | {spread} | {goal} | {verdict} |")
+            median = f"{number(m['median'])} {m['unit']}".rstrip()
+            spread = f" ({number(m['min'])} – {number(m['max'])})" if len(m["values"]) > 1 else ""
+            lines.append(f"| `{name}` | {m['name']} | {median}{spread} |")
     return "\n".join(lines) + "\n"

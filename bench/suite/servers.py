@@ -1,15 +1,12 @@
 """The processes that are measured: nodes of crema, and the bare server that they are measured against."""
 
 import contextlib
-import resource
 import shutil
 import socket
 import subprocess
 import time
 
 import crema
-
-from suite.figures import MeasuredWrongly
 
 
 def processor_s(process):
@@ -58,17 +55,3 @@ def node(directory, settings=None, keep=False, make=crema.Node):
         started.kill9()
         if not keep:
             shutil.rmtree(directory, ignore_errors=True)
-
-
-def allow_open_files(wanted):
-    """Raises the open file limit for this process and new children. Returns the limit, or raises MeasuredWrongly if it is below 1,000."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft >= wanted:
-        return soft
-    with contextlib.suppress(ValueError, OSError):
-        resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, max(hard, wanted)))
-        return wanted
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    if hard < 1000:
-        raise MeasuredWrongly(f"only {hard} open files are allowed: raise `ulimit -Hn`")
-    return hard

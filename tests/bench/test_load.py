@@ -44,20 +44,11 @@ def test_rounds_alternate_and_the_first_only_warms_up(tmp_path):
     assert ratios(pairs) == [0.25, 0.25]
 
 
-def test_what_rows_share_is_made_once(tmp_path):
-    bench, made = Bench(1, 1, 0.1, tmp_path), []
-    assert [bench.once("grown", lambda: made.append(1) or len(made)) for _ in range(2)] == [1, 1]
+def test_a_scaled_count_is_at_least_one(tmp_path):
+    bench = Bench(1, 1, 0.1, tmp_path)
     assert bench.scaled(1000) == 100 and bench.scaled(1) == 1
 
 
-def test_what_could_not_be_made_fails_for_all_rows(tmp_path):
-    bench, tried = Bench(1, 1, 1, tmp_path), []
-
-    def make():
-        tried.append(1)
-        raise MeasuredWrongly("no disk")
-
-    for _ in range(2):
-        with pytest.raises(MeasuredWrongly, match="no disk"):
-            bench.once("grown", make)
-    assert len(tried) == 1
+def test_another_build_is_measured_only_if_it_is_named(tmp_path):
+    assert Bench(1, 1, 1, tmp_path).programs("own") == ["own"]
+    assert Bench(1, 1, 1, tmp_path, before="other").programs("own") == ["other", "own"]

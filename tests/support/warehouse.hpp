@@ -1,5 +1,5 @@
-// An order takes the stock of several products, all or nothing. Orders and stock live in the shard of their site, so a test or a benchmark
-// chooses which shards a chain touches.
+// An order takes the stock of several products, all or nothing. Orders and stock live in the shard of their site, so a test chooses
+// which shards a chain touches.
 #pragma once
 
 #include <string>

@@ -1,15 +1,14 @@
 //! A conventional alternative to Crema: `POST /orders` on PostgreSQL, with queued orders sharing a commit.
 //!
-//!     rival PORT 'host=/run/postgresql user=postgres' >notifications.log
+//!     rival PORT 'host=/run/postgresql user=postgres' plain|history >notifications.log
 
-mod pages;
-
-use axum::{extract::State, http::StatusCode, routing::get, routing::post, serve::ListenerExt, Json, Router};
+use axum::{extract::State, http::StatusCode, routing::post, serve::ListenerExt, Json, Router};
 use serde::{Deserialize, Serialize};
 use std::{error::Error, time::Duration};
 use tokio::sync::{mpsc, oneshot, Mutex};
 use tokio_postgres::{Client, NoTls};
 
+const USAGE: &str = "usage: rival PORT DATABASE plain|history";
 const BATCH_MAX: usize = 256;
 const RELAY_EVERY: Duration = Duration::from_millis(200);
 
@@ -46,9 +45,9 @@ fn column<'a, T>(batch: &'a [Waiting], field: impl Fn(&'a Order) -> T) -> Vec<T>
     batch.iter().map(|(order, _)| field(order)).collect()
 }
 
-async fn write(database: &str, queue: &Mutex<mpsc::Receiver<Waiting>>) -> Result<(), Failure> {
+async fn write(database: &str, sql: &str, queue: &Mutex<mpsc::Receiver<Waiting>>) -> Result<(), Failure> {
     let client = connect(database).await?;
-    let statement = client.prepare(include_str!("../place.sql")).await?;
+    let statement = client.prepare(sql).await?;
     let mut batch = Vec::new();
     while queue.lock().await.recv_many(&mut batch, BATCH_MAX).await > 0 {
         let (phones, products) = (column(&batch, |o| &o.phone_number), column(&batch, |o| &o.product_name));
@@ -75,14 +74,19 @@ async fn relay(database: &str) -> Result<(), Failure> {
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Failure> {
     let arguments: Vec<String> = std::env::args().collect();
-    let [_, port, database] = &arguments[..] else { return Err("usage: rival PORT DATABASE".into()) };
-    connect(database).await?.batch_execute(include_str!("../schema.sql")).await?;
+    let [_, port, database, variant] = &arguments[..] else { return Err(USAGE.into()) };
+    let (more_schema, sql) = match variant.as_str() {
+        "plain" => ("", include_str!("../place.sql")),
+        "history" => (include_str!("../history.sql"), include_str!("../place_with_history.sql")),
+        _ => return Err(USAGE.into()),
+    };
+    connect(database).await?.batch_execute(&[include_str!("../schema.sql"), more_schema].concat()).await?;
     let (sender, receiver) = mpsc::channel(16 * BATCH_MAX);
     let queue = Mutex::new(receiver);
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", port.parse()?)).await?.tap_io(|socket| drop(socket.set_nodelay(true)));
-    let orders = post(place).with_state(sender).merge(get(pages::page).with_state(pages::Reader::open(database).await?));
+    let orders = post(place).with_state(sender);
     let serve = async { Ok(axum::serve(listener, Router::new().route("/orders", orders)).await?) };
     // Two writers: one works while the other waits for the disk.
-    tokio::try_join!(serve, write(database, &queue), write(database, &queue), relay(database))?;
+    tokio::try_join!(serve, write(database, sql, &queue), write(database, sql, &queue), relay(database))?;
     Ok(())
 }

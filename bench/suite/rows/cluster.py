@@ -2,28 +2,23 @@
 lost."""
 
 import contextlib
-import itertools
 import shutil
-import statistics
 import time
 
 import crema
-from cluster import Cluster, shards_led
-from suite.bulk import bulk_load
+from cluster import Cluster
 from suite.cost import processor_s
-from suite.figures import Metric, RowResult, at_least, at_most
-from suite.load import Wrk, measure as run
+from suite.figures import Metric, RowResult, at_most
+from suite.load import measure as run
 from suite.pairs import measure_in_turn
 from suite.servers import node
 
-STORED = 1_000_000
-
 
 @contextlib.contextmanager
-def three_nodes(bench, name, settings=None):
+def three_nodes(bench, name):
     directory = bench.directory / name
     shutil.rmtree(directory, ignore_errors=True)
-    made = Cluster(directory, settings={**bench.settings, **(settings or {})})
+    made = Cluster(directory, settings=bench.settings)
     try:
         yield made.start()
     finally:
@@ -72,63 +67,3 @@ def measure_failover(bench):
             leader.start()
             cluster.wait_for_members(cluster.nodes)
     return RowResult("failover", [Metric("until an order is answered", "s", took, at_most(2))])
-
-
-def median_ms(nodes, phone, seconds):
-    """Of one customer, who orders at these nodes in turn, with pauses."""
-    took, end = [], time.perf_counter() + seconds
-    for asked in itertools.cycle(nodes):
-        if (begun := time.perf_counter()) > end:
-            return statistics.median(took) * 1000
-        crema.place(asked, phone)
-        took.append(time.perf_counter() - begun)
-        time.sleep(0.05)
-
-
-def measure_slow_disk(bench):
-    """The latency of shard 1, before each sync of its leader n2 begins to take 350 ms, and from ten seconds later."""
-    pairs = []
-    with three_nodes(bench, "slowdisk", {"cluster.shards": 3, "faults.enabled": "true"}) as cluster:
-        n1, n2, n3 = cluster.nodes.values()
-        crema.wait_until(n1.is_ready, 60, "readiness")
-        phone = next(phone for n in itertools.count() if crema.place(n1, phone := f"010{n:08}") % 3 == 1)
-        for n in range(bench.rounds):
-            crema.wait_until(lambda: shards_led(n2) == {1}, 60, "n2 leads its shard", pause_s=0.5)
-            before = median_ms([n1, n3], phone, bench.seconds)
-            crema.run("fault", "add", "node/n2", "--kind", "slow-disk", "--delay", "350", "--for", "10m", "--url", n1.base).check_returncode()
-            median_ms([n1, n3], phone, 10)
-            pairs.append((before, median_ms([n1, n3], phone, bench.seconds)))
-            crema.run("fault", "clear", "--url", n1.base).check_returncode()
-            n2.restart()  # each relapse would keep leadership away for longer
-            bench.progress(f"slowdisk: {n + 1} of {bench.rounds}")
-    return RowResult("slowdisk", [
-        Metric("p50 after 10 s / before", "", [after / before for before, after in pairs], at_most(2)),
-        Metric("p50 after 10 s", "ms", [after for _, after in pairs]),
-    ])
-
-
-def measure_newcomer(bench):
-    """The time from the start of a node with an empty directory until it is a voter, under load."""
-    orders, directory = bench.scaled(STORED), bench.directory / "newcomer"
-    shutil.rmtree(directory, ignore_errors=True)
-    cluster = Cluster(directory, settings=bench.settings)
-    first, second, _ = cluster.nodes.values()
-    bulk_load(bench, first.directory, orders, keep=True)
-    del first.settings["cluster.join"]
-    try:
-        first.start()
-        before = run(first.port, "post", seconds=bench.seconds)
-        second.settings["cluster.join"] = first.settings["cluster.listen"]
-        customers = Wrk(first.port, "post", seed=2)
-        begun = time.perf_counter()
-        second.launch()
-        crema.wait_until(lambda: list(cluster.roles(first).values()).count("follower") == 1, 600, "the new node votes", pause_s=0.1)
-        took = time.perf_counter() - begun
-        meanwhile = customers.stop()
-    finally:
-        cluster.end()
-        shutil.rmtree(directory, ignore_errors=True)
-    return RowResult("newcomer", [
-        Metric("until the new node is a voter", "s", [took], at_most(60)),
-        Metric("orders meanwhile / before", "", [meanwhile.per_second / before.per_second], at_least(0.8)),
-    ], notes=[f"{orders:,} stored orders"])

@@ -4,6 +4,7 @@ import contextlib
 import json
 import pathlib
 import platform
+import re
 import shutil
 
 import crema
@@ -12,10 +13,8 @@ from cluster import Cluster
 from sandbox import Sandbox
 
 from suite import callgrind, load
+from suite.cafe import BATCH, QUEUE, paying
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_most
-from suite.rows.cpu import is_flushed
-from suite.rows.paid import paying
-from suite.rows.reconcile import BATCH, QUEUE
 from suite.servers import processor_s
 
 RECORDED = pathlib.Path(__file__).resolve().parents[2] / "counts.json"
@@ -37,6 +36,12 @@ def patient(*contexts):
 def send(node, count, order=None):
     """One order of each of `count` customers."""
     load.measure(node.port, "orders", "/orders", count, count, seconds=DEADLINE_S, timeout_s=DEADLINE_S, order=order)
+
+
+def is_flushed(node):
+    """An empty memtable has a few kilobytes."""
+    metrics = node.get("/actuator/prometheus", headers=node.as_manager).text
+    return float(re.search(r"^crema_store_memory_bytes\S* (\S+)", metrics, re.M)[1]) < 1 << 20
 
 
 def wait_for(node, collection, rows):

@@ -1,11 +1,11 @@
-"""A million orders through the HTTP API: whether the last are slower than the first, and their disk usage."""
+"""A million orders through the HTTP API: whether the last are slower than the first."""
 
 import threading
 import time
 
 import crema
 
-from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
+from suite.figures import MeasuredWrongly, Metric, RowResult, at_least
 from suite.growth import throughput
 from suite.load import Wrk, faultless
 from suite.servers import node
@@ -36,13 +36,8 @@ def wait_for_all_parts(crema_node):
     crema.nothing_under_way(crema_node)
 
 
-def disk_bytes(data):
-    """Disk usage of the data file and the write-ahead log. Excludes holes in sparse files, and the rotated log files."""
-    return sum(file.stat().st_blocks * 512 for file in data.rglob("*") if file.is_file() and "logs" not in file.parts)
-
-
-def grow(bench):
-    wanted = bench.scaled(ORDERS)
+def measure(bench):
+    wanted, window = bench.scaled(ORDERS), bench.scaled(WINDOW)
     with node(bench.directory / "growth", bench.settings) as crema_node:
         wrk = Wrk(crema_node.port, "post")
         try:
@@ -51,29 +46,11 @@ def grow(bench):
         finally:
             wrk.kill()
         wait_for_all_parts(crema_node)
-        orders = crema.total(crema_node, "orders")
-        crema_node.stop()
-        return {"samples": samples, "wanted": wanted, "orders": orders, "bytes": disk_bytes(crema_node.data), "load": load}
-
-
-def grown(bench):
-    return bench.once("growth", lambda: grow(bench))
-
-
-def measure_growth(bench):
-    g = grown(bench)
-    samples, wanted, window = g["samples"], g["wanted"], bench.scaled(WINDOW)
     first, last = throughput(samples, samples[0][1], window), throughput(samples, wanted - window, wanted)
     return RowResult("growth", [
         Metric(f"last {window:,} / first", "", [last / first], at_least(0.9)),
         Metric(f"first {window:,}", "/s", [first]),
         Metric(f"last {window:,}", "/s", [last]),
-        Metric("p99 of all", "ms", [g["load"].p99_ms]),
-        Metric("maximum latency", "ms", [g["load"].max_ms]),
+        Metric("p99 of all", "ms", [load.p99_ms]),
+        Metric("maximum latency", "ms", [load.max_ms]),
     ])
-
-
-def measure_disk(bench):
-    g = grown(bench)
-    return RowResult("disk", [Metric("bytes per order", "B", [g["bytes"] / g["orders"]], at_most(1400)),
-                              Metric("orders", "", [g["orders"]])])

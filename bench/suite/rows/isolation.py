@@ -1,4 +1,4 @@
-"""What a busy aggregate serves, against the commit that --before names or BEFORE; and what a context that blocks costs the others."""
+"""What a busy aggregate serves, and what a context that blocks costs the others."""
 
 import asyncio
 import functools
@@ -9,14 +9,16 @@ from suite import load
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least
 from suite.open_loop import offer
 from suite.pairs import measure_in_turn, ratios
-from suite.rows.build import program_of
-from suite.rows.overload import started
+from suite.servers import node
 
-BEFORE = "280b7b393256921fed8397dbf46a18028e07c857"  # charges a busy aggregate to its context
 STEP_MS, OVERLOAD = 50, 5
 CAPACITY = 1000 / STEP_MS  # orders per second
 STRETCH = 3  # a run takes this many times --seconds, so that it is longer than the circuit's window
 BLOCK = {"target": "drink", "kind": "block", "delayMinMs": 500, "delayMaxMs": 500}
+
+
+def started(bench, binary, name, settings):
+    return node(bench.directory / f"isolation-{name}", {**settings, **bench.settings}, make=functools.partial(crema.Node, binary=binary))
 
 
 def goodput(bench, binary, seed, seconds):
@@ -39,11 +41,11 @@ def orders(bench, fault, seed, seconds):
 
 
 def measure(bench):
-    binaries = bench.before or program_of(bench, BEFORE), crema.BINARY
-    then, now = zip(*measure_in_turn(bench, "isolation, busy", *(functools.partial(goodput, bench, binary) for binary in binaries)))
+    binaries = bench.programs(crema.BINARY)
+    *before, now = zip(*measure_in_turn(bench, "isolation, busy", *(functools.partial(goodput, bench, binary) for binary in binaries)))
     pairs = measure_in_turn(bench, "isolation, block", *(functools.partial(orders, bench, fault) for fault in (None, BLOCK)))
     return RowResult("isolation", [
-        Metric(f"one aggregate: served / capacity at {OVERLOAD} ×, before", "", list(then)),
+        *(Metric(f"one aggregate: served / capacity at {OVERLOAD} ×, before", "", list(then)) for then in before),
         Metric(f"one aggregate: served / capacity at {OVERLOAD} ×", "", list(now), at_least(0.9)),
         Metric("orders while drink blocks / without a fault", "", ratios(pairs), at_least(0.8)),
         Metric("orders while drink blocks", "/s", [blocked.per_second for _, blocked in pairs]),

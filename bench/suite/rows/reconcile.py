@@ -1,25 +1,20 @@
-"""Orders that are paid at Stripe, against the commit before open items; and the comparison of a day of them with the provider's balance."""
+"""Orders that are paid at Stripe, and the comparison of a day of them with the provider's balance."""
 
 import contextlib
 import functools
+import re
 import time
 
 import crema
 from sandbox import Sandbox
 
 from suite import load
+from suite.cafe import BASKET, BATCH, QUEUE, cafe, paying
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
 from suite.pairs import measure_in_turn
-from suite.rows.build import program_of
-from suite.rows.paid import BASKET, cafe, paying
-from suite.rows.stored import private_bytes
-from suite.rows.waiting import calls_waiting
 from suite.servers import processor_s
 
-BEFORE = "65d2d4186b8e258323f7c5b1a84fcbc4f6e8acf9"
 MOVEMENTS = 100_000
-BATCH = 1000  # orders that wait for their payment at one time
-QUEUE = {"stripe.bulkhead.maxQueued": BATCH, "stripe.queueWaitMaxMs": 3_600_000}  # a whole batch may wait for its pages
 DEADLINE_S = 900
 UNCOMPARED = "/checkouts/search/findByComparison?comparison=Due&size=1"
 
@@ -28,14 +23,24 @@ UNCOMPARED = "/checkouts/search/findByComparison?comparison=Due&size=1"
 def shop(bench, binary):
     """Yields a café whose customers pay at Sandbox.settle(), and its provider."""
     with Sandbox(bench.directory / "sandbox") as provider, cafe(bench.directory / "reconcile", {**paying(provider), **QUEUE, **bench.settings}, binary) as own:
-        provider.faults(autoPay=True, oldAccount=True)  # the earlier commit cannot use a new account
+        provider.faults(autoPay=True, oldAccount=True)  # an earlier build may not support a new account
         provider.post("/sandbox/webhooks", json={"stripe": [f"{own.base}/webhooks/stripe"], "events": ["checkout.session.completed"]})
         yield own, provider
 
 
 def receipts(own):
-    """Earlier commits list test receipts among the others."""
+    """Earlier builds list test receipts among the others."""
     return crema.total(own, "testReceipts" if own.get("/testReceipts?size=1").ok else "receipts")
+
+
+def calls_waiting(own):
+    return own.get("/actuator/calls?context=stripe").json()["services"][0]["waiting"]
+
+
+def private_bytes(own):
+    """The node's private resident memory. Excludes pages of the data file, which the kernel can reclaim."""
+    with open(f"/proc/{own.process.pid}/status", encoding="ascii") as status:
+        return int(re.search(r"^RssAnon:\s*(\d+) kB", status.read(), re.M)[1]) * 1024
 
 
 def sell(own, provider, count):
@@ -91,13 +96,16 @@ def day_of(bench, movements):
     ]
 
 
+def against_before(rounds):
+    return [Metric("paid orders / before", "", [now / then for (then, _), (now, _) in rounds], at_least(0.95)),
+            Metric("processor time of a paid order / before", "", [now / then for (_, then), (_, now) in rounds])]
+
+
 def measure(bench):
-    binaries = bench.before or program_of(bench, BEFORE, "cafe"), crema.CAFE
-    rounds = measure_in_turn(bench, "reconcile", *(functools.partial(paid_orders, bench, binary) for binary in binaries))
+    rounds = measure_in_turn(bench, "reconcile", *(functools.partial(paid_orders, bench, binary) for binary in bench.programs(crema.CAFE)))
     return RowResult("reconcile", [
-        Metric("paid orders / before", "", [now / then for (then, _), (now, _) in rounds], at_least(0.95)),
-        Metric("processor time of a paid order / before", "", [now / then for (_, then), (_, now) in rounds]),
-        Metric("paid orders", "/s", [now for _, (now, _) in rounds]),
+        *(against_before(rounds) if bench.before else []),
+        Metric("paid orders", "/s", [now for *_, (now, _) in rounds]),
         *day_of(bench, bench.scaled(MOVEMENTS // 2)),
         *day_of(bench, bench.scaled(MOVEMENTS)),
     ])

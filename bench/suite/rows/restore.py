@@ -1,5 +1,5 @@
-"""A full restore, a replaying restore, and verify, each with a million orders: this program against that of an earlier commit, or
-the one that --before names. Their data formats may differ, so each program creates its own orders."""
+"""A full restore, a replaying restore, and verify, each with a million orders. The program that --before names may have another data
+format, so each program creates its own orders."""
 
 import contextlib
 import functools
@@ -12,14 +12,13 @@ import tempfile
 import time
 
 import crema
-from suite.figures import MeasuredWrongly, Metric, RowResult, at_least
+from suite.figures import MeasuredWrongly, Metric, RowResult
 from suite.load import Wrk, faultless
-from suite.rows.build import program_of
 from suite.rows.growth import sample_until, wait_for_all_parts
 from suite.servers import node, running
 
-BEFORE = "cfb4e9c43e5362b83ab72729f7b648b00eb695e0"
 ORDERS = 1_000_000
+KINDS = {"whole restore": ["restore"], "replaying restore": ["restore", "--replay"], "verify": ["verify"]}
 
 
 def run(*command):
@@ -58,10 +57,9 @@ def backup_of(bench, name, binary):
 
 
 def measure(bench):
-    binaries = {"before": bench.before or program_of(bench, BEFORE), "now": crema.BINARY}
+    binaries = {"before": bench.before, "now": crema.BINARY} if bench.before else {"now": crema.BINARY}
     backups = {name: backup_of(bench, name, binary) for name, binary in binaries.items()}
     target = bench.directory / "restored"
-    before_copies = "--replay" in subprocess.check_output([binaries["before"], "restore", "--help"], text=True)
 
     def one(name, command, *options):
         backup, orders = backups[name]
@@ -72,15 +70,14 @@ def measure(bench):
             shutil.rmtree(target, ignore_errors=True)
         return seconds * ORDERS / orders, mib
 
-    whole, replaying, verify = [], [], []
-    for _ in range(bench.rounds):
-        whole.append((one("before", "restore"), one("now", "restore")))
-        replaying.append((one("before", "restore", "--replay") if before_copies else whole[-1][0], one("now", "restore", "--replay")))
-        verify.append((one("before", "verify"), one("now", "verify")))
+    rounds = [{kind: {name: one(name, *command) for name in binaries} for kind, command in KINDS.items()} for _ in range(bench.rounds)]
     result = RowResult("restore")
-    for name, pairs, goal in (("whole restore", whole, 8), ("replaying restore", replaying, 3), ("verify", verify, 3)):
-        result.metrics.append(Metric(f"{name}: speed / before", "", [then / now for (then, _), (now, _) in pairs], at_least(goal)))
-        for side, suffix in ((1, ""), (0, ", before")):
-            result.metrics += [Metric(f"{name}: a million orders{suffix}", "s", [pair[side][0] for pair in pairs]),
-                               Metric(f"{name}: peak memory{suffix}", "MiB", [pair[side][1] for pair in pairs])]
+    for kind in KINDS:
+        runs = [each[kind] for each in rounds]
+        if bench.before:
+            result.metrics.append(Metric(f"{kind}: speed / before", "", [r["before"][0] / r["now"][0] for r in runs]))
+        for name in reversed(binaries):
+            suffix = ", before" if name == "before" else ""
+            result.metrics += [Metric(f"{kind}: a million orders{suffix}", "s", [r[name][0] for r in runs]),
+                               Metric(f"{kind}: peak memory{suffix}", "MiB", [r[name][1] for r in runs])]
     return result
