@@ -128,7 +128,6 @@ nav:
       - docs/budgets.md
       - docs/originals.md
       - docs/performance.md
-      - docs/benchmarks.md
       - Internals:
           - Design decisions:
               - docs/adr/README.md
