@@ -67,7 +67,7 @@ struct client_request {
   request_options options{};
   value command{};  ///< empty: it reads
   std::string finder{};
-  std::vector<finder_argument> arguments{};
+  std::vector<crema::finder_argument> arguments{};
   bool has_callback = false;  ///< the handler may block
 };
 
