@@ -110,12 +110,13 @@ void group_subscription::stop() {
   const auto released = std::make_shared<std::promise<void>>(), committed = std::make_shared<std::promise<void>>();
   const auto is_released = released->get_future(), is_committed = committed->get_future();
   const bool waits = !queue_.is_running_caller();
-  queue_.post([self = shared_from_this(), released, committed] {
+  const auto release = [self = shared_from_this(), released, committed] {
     self->handler_ = nullptr;
     released->set_value();
     if (self->is_delivering_) self->commit();
     self->is_committing_ ? void(self->last_commit_ = std::move(*committed)) : committed->set_value();
-  });
+  };
+  queue_.post([this, release] { queue_.post(release); });  // behind the acknowledgement of a handler that is running
   if (!waits) return;
   if (link_->is_virtual()) {
     link_->run_until([&] { return is_ready(is_committed); });
@@ -190,7 +191,10 @@ void group_subscription::deliver_next() {
   try {
     handler_({e.event, e.id, e.at, e.principal, key, to_traceparent(e.trace), [token] { token->end(true); }});
     handler_error_ += '.';
-  } catch (const std::exception& thrown) { handler_error_.append(": ").append(thrown.what()); }
+  } catch (...) {
+    handler_error_.append(": ").append(task_queue::current_exception_text());
+    token->end(false);  // also if the handler has kept a copy
+  }
 }
 
 void group_subscription::on_delivery_ended(std::uint64_t delivery, bool is_acknowledged) {

@@ -6,6 +6,7 @@
 // Its steps and its handler run on its own queue. The public methods are thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <future>
@@ -33,6 +34,10 @@ class group_subscription : public std::enable_shared_from_this<group_subscriptio
   /// Unless the handler is the caller, this waits for it, and a few seconds for the commit.
   void stop();
   bool run_due() { return queue_.run_due(); }
+  /// Whether it is active under that name with other types. Each of the two would commit past the other's events.
+  bool conflicts_with(const group_subscription& other) const {
+    return !stops_ && name_ == other.name_ && !std::ranges::is_permutation(events_, other.events_);
+  }
   /// Nothing once it has stopped.
   std::optional<telemetry::duty> duty() const;
 

@@ -116,6 +116,10 @@ subscription_handle node_client::subscribe(std::string name, std::vector<const r
         throw std::invalid_argument("no context records " + in_quotes(e->name) + ", for which " + in_quotes(name) + " subscribes");
   });
   const auto made = std::make_shared<group_subscription>(link_, std::move(name), std::move(events), std::move(handler));
+  for (const auto& other : subscriptions())
+    if (other->conflicts_with(*made))
+      throw std::invalid_argument(
+          "this node has a subscription of that name for other events; choose another name, or subscribe once for all");
   {
     const std::lock_guard lock(mutex_);
     if (!has_node || is_draining_) throw std::runtime_error(node_has_stopped().detail);

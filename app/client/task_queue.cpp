@@ -8,6 +8,10 @@
 
 namespace crema {
 
+namespace {
+thread_local bool is_queue_thread = false;
+}  // namespace
+
 task_queue::task_queue(std::string name, std::function<std::int64_t()> steady_ms, bool has_thread)
     : state_(new state{std::move(name), std::move(steady_ms)}), has_thread_(has_thread) {}
 
@@ -43,6 +47,12 @@ bool task_queue::is_running_caller() const {
   return state_->running_on == std::this_thread::get_id();
 }
 
+bool task_queue::is_any_queue_thread() { return is_queue_thread; }
+
+std::string task_queue::current_exception_text() try { throw; } catch (const std::exception& e) {
+  return e.what();
+} catch (...) { return "it threw an object that is not a std::exception"; }
+
 bool task_queue::state::run_due(std::unique_lock<std::mutex>& lock) {
   if (tasks.empty() || tasks.begin()->first > steady_ms()) return false;
   auto work = std::move(tasks.extract(tasks.begin()).mapped());
@@ -50,8 +60,8 @@ bool task_queue::state::run_due(std::unique_lock<std::mutex>& lock) {
   lock.unlock();
   try {
     std::exchange(work, nullptr)();
-  } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "a callback has thrown an exception", {{"thread", name}, {"reason", e.what()}});
+  } catch (...) {
+    telemetry::log(telemetry::level::error, "a callback has thrown an exception", {{"thread", name}, {"reason", current_exception_text()}});
   }
   lock.lock();
   running_on = {};
@@ -60,6 +70,7 @@ bool task_queue::state::run_due(std::unique_lock<std::mutex>& lock) {
 
 void task_queue::state::run() {
   process::name_thread(name);
+  is_queue_thread = true;
   for (std::unique_lock lock(mutex);;) {
     if (run_due(lock)) continue;
     if (ends) return;

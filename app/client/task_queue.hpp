@@ -28,6 +28,10 @@ class task_queue {
   /// Returns false if no task was due, or if the caller is one.
   bool run_due();
   bool is_running_caller() const;
+  /// Whether the caller runs on the thread of some queue.
+  static bool is_any_queue_thread();
+  /// Call it in a catch block.
+  static std::string current_exception_text();
 
  private:
   // The thread outlives a queue that one of its tasks destroys.

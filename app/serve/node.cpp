@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "app/client/task_queue.hpp"
 #include "app/serve/running_node.hpp"
 #include "base/process/process.hpp"
 #include "base/process/watchdog.hpp"
@@ -63,6 +64,7 @@ class node::owner {
 
   void stop() {
     request_end({});
+    if (task_queue::is_any_queue_thread() || std::this_thread::get_id() == thread_id_) return;  // the stop waits for this caller
     std::call_once(joined_, [this] { thread_.join(); });
   }
 
@@ -72,6 +74,7 @@ class node::owner {
  private:
   void run(std::promise<void>& started) {
     process::name_thread("node");
+    thread_id_ = std::this_thread::get_id();
     try {
       start();
     } catch (const std::exception&) {
@@ -91,7 +94,11 @@ class node::owner {
     if (!has_failed) std::this_thread::sleep_for(for_probes);
     ending->stop();
     release(std::move(ending));
-    if (!failure_.empty() && config_.on_failure) config_.on_failure(failure_);
+    try {
+      if (!failure_.empty() && config_.on_failure) config_.on_failure(failure_);
+    } catch (...) {
+      telemetry::log(telemetry::level::error, "on_failure has thrown an exception", {{"reason", task_queue::current_exception_text()}});
+    }
   }
 
   void start() {
@@ -136,6 +143,7 @@ class node::owner {
   std::string failure_;
   std::condition_variable end_requested_;
   std::once_flag joined_;
+  std::thread::id thread_id_;  // unlike thread_, a join does not change it
   std::jthread thread_;
 };
 

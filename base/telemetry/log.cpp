@@ -48,7 +48,7 @@ std::atomic<logging*> active{nullptr};
 std::atomic<level> threshold{level::warn};
 std::atomic<bool> stderr_muted{false};
 
-// Keeps every logging ever started: a thread that read `active` just before stop_logging may still be using it.
+// Keeps the current logging and the one before: a thread that read `active` just before stop_logging may still be using it.
 std::vector<std::unique_ptr<logging>>& all_started() {
   static std::vector<std::unique_ptr<logging>> list;
   return list;
@@ -262,6 +262,7 @@ void start_logging(const log_settings& settings) {
   threshold.store(settings.threshold);
   active.store(on.get());
   all_started().push_back(std::move(on));
+  if (all_started().size() > 2) all_started().erase(all_started().begin());
 }
 
 void stop_logging() {

@@ -53,6 +53,11 @@ inline rejection rejection_of(const caf::error& e) {
 
 namespace detail {
 
+inline caf::error error_of(const rejection& why) {
+  const auto code = static_cast<std::uint8_t>(static_cast<int>(why.kind) + 1);  // 0 is no error
+  return {code, rejection_category, caf::make_message(why.detail, why.field, why.retry_after_ms)};
+}
+
 template <record State, record... Command>
 class gateway final : public caf::event_based_actor {
  public:
@@ -60,6 +65,10 @@ class gateway final : public caf::event_based_actor {
 
   const char* name() const override { return "crema.gateway"; }
   caf::behavior make_behavior() override {
+    set_default_handler([](caf::scheduled_actor*, caf::message_view&) -> caf::result<caf::message> {
+      return error_of(rejection::invalid(
+          {}, "The gateway does not take this message. List its command in spawn_gateway<…>, and wrap a number or a key in row_address."));
+    });
     caf::message_handler all{
         [](const gateway_reply& r) { r.deliver(); }, [this](caf::get_atom, const row_address& at) { client_.read<State>(at, {}, reply()); },
         [this](caf::get_atom, const row_address& at, const request_options& o) { client_.read<State>(at, o, reply()); }};
@@ -80,10 +89,7 @@ class gateway final : public caf::event_based_actor {
   system_client::callback<versioned_row<State>> reply() {
     return [self = caf::actor_cast<caf::actor>(this), promise = make_response_promise()](result<versioned_row<State>> r) {
       caf::anon_send(self, gateway_reply{[to = promise, r = std::move(r)]() mutable {
-                       if (r) return to.deliver(std::move(*r));
-                       const auto& why = r.why();
-                       const auto code = static_cast<std::uint8_t>(static_cast<int>(why.kind) + 1);  // 0 is no error
-                       to.deliver(caf::error(code, rejection_category, caf::make_message(why.detail, why.field, why.retry_after_ms)));
+                       r ? to.deliver(std::move(*r)) : to.deliver(error_of(r.why()));
                      }});
     };
   }

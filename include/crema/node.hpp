@@ -25,7 +25,7 @@ struct node_config {
   std::map<std::string, std::string> settings{};
   std::string settings_file{};  ///< as for `serve --config`; empty: none
   /// Called with the reason if the node has stopped by itself, as after a failed write. Every acknowledged change is on disk, and a new
-  /// node recovers it. It runs on the node's thread, so it must not stop or destroy the node.
+  /// node recovers it. It runs on the node's thread, so it must not destroy the node.
   std::function<void(const std::string& reason)> on_failure{};
 };
 
@@ -47,7 +47,7 @@ class node {
   /// Reopens the log files, and reads secrets and certificates again, as SIGHUP does for `serve`.
   void reload();
   /// Ends the subscriptions, lets the requests in flight finish, runs their callbacks, and closes the data. A cluster's leader hands over
-  /// first. Do not call it from a callback or a subscription's handler.
+  /// first. In a callback or a subscription's handler, it only begins the stop; do not destroy the node there.
   void stop();
 
  private:

@@ -18,6 +18,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,7 @@ struct row_address {
   row_address() = default;
   row_address(std::integral auto number) : id(static_cast<std::uint64_t>(number)) {}  // NOLINT(google-explicit-constructor)
   row_address(std::string text) : key(std::move(text)) {}                             // NOLINT(google-explicit-constructor)
+  row_address(std::string_view text) : key(text) {}                                   // NOLINT(google-explicit-constructor)
   row_address(const char* text) : key(text) {}                                        // NOLINT(google-explicit-constructor)
 
   std::uint64_t id = 0;
@@ -137,8 +139,8 @@ class system_client {
   /// Calls handler(const received_event<Event>&) with each event of these types, at least once, and with those of one aggregate in order.
   /// `name` is that of a consumer group: it goes on after its last acknowledged event, or begins with the system's first. Nodes that
   /// subscribe under one name share its events. The handler has a thread of its own, and may block. If it throws, the event is delivered
-  /// again. Throws std::invalid_argument for an invalid name or an event that the system does not record, and std::runtime_error if the
-  /// node has stopped.
+  /// again. Throws std::invalid_argument for an invalid name, a name that this node uses for other types, or an event that the system does
+  /// not record, and std::runtime_error if the node has stopped.
   template <record... Event, class Handler>
   requires(sizeof...(Event) > 0) [[nodiscard]] subscription_handle subscribe(std::string name, Handler handler) const {
     return port_->subscribe(std::move(name), {&type_of<Event>()...},
@@ -148,8 +150,11 @@ class system_client {
  private:
   template <class Event, class Handler>
   static void deliver(Handler& handler, const received_event<value>& e) {
-    if (const auto* const event = e.event.as<Event>())
-      handler(received_event<Event>{*event, e.id, e.at, e.principal, e.delivery_key, e.traceparent, e.acknowledge});
+    static_assert(std::invocable<Handler&, const received_event<Event>&>, "the handler must take a const received_event<Event>&");
+    const auto* const event = e.event.as<Event>();
+    if (event == nullptr) return;
+    const received_event<Event> typed{*event, e.id, e.at, e.principal, e.delivery_key, e.traceparent, e.acknowledge};
+    handler(typed);
   }
 
   template <class Row>

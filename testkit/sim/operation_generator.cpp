@@ -90,7 +90,11 @@ client_operation operation_generator::operator()(testing::rng&, const client_kno
   const route* chosen = nullptr;
   std::optional<std::uint64_t> number;
   // Most clients follow links, so that they reach the end of a flow. The others also try what a state does not offer.
-  const bool follows_links = !random.one_in(6);
+  const bool follows_links = !random.one_in(8);
+  for (auto tries = follows_links && random.one_in(2) ? routes_.size() : 0; tries > 0 && !number; --tries) {  // goes on with a flow
+    chosen = &routes_[random.below(routes_.size())];
+    if (chosen->verb->is_possible) number = number_offering(chosen->resource->collection, chosen->verb->action, known, random);
+  }
   for (int tries = 0; tries < 16 && !number; ++tries) {  // for one whose aggregate exists
     chosen = &routes_[random.below(routes_.size())];
     const auto& [resource, v, numbered_by] = *chosen;

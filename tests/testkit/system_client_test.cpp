@@ -115,22 +115,55 @@ TEST_CASE("subscriptions: the position advances only with an acknowledgement, an
   CHECK(seen == std::vector<std::int64_t>{1, 2, 2, 3, 4});
 }
 
-TEST_CASE("subscriptions: an event that is dropped or throws comes again, before the later ones of its aggregate only") {
+TEST_CASE("subscriptions: an event that is dropped or throws comes again, and holds back only its partition") {
   test_node node(declare(), {.shards = GENERATE(shard_id{1}, shard_id{3})});
-  const bool throws = GENERATE(false, true);
+  const std::string failure = GENERATE("drops", "throws", "throws a number", "keeps and throws");
+  std::vector<received_event<received>> kept;
   bool is_broken = true;
   std::map<std::string, std::vector<std::int64_t>> done;
   const auto held = node.client().subscribe<received>("labels", [&](const received_event<received>& e) {
-    if (is_broken && e.event.sku == "a" && e.event.left == 1) return throws ? throw std::runtime_error("no paper") : void();
+    if (is_broken && e.event.sku == "a" && e.event.left == 1) {
+      if (failure == "keeps and throws") kept.push_back(e);
+      if (failure == "throws a number") throw 42;
+      return failure == "drops" ? void() : throw std::runtime_error("no paper");
+    }
     done[e.event.sku].push_back(e.event.left);
     e.acknowledge();
   });
-  for (const std::string name : {"a", "a", "b"}) node.create(goods(name, 1));
+  for (const std::string name : {"a", "a", "b", "c", "d", "e", "f"}) node.create(goods(name, 1));
   node.advance(20s);
-  CHECK(done == decltype(done){{"b", {1}}});
+  CHECK((!done.empty() && !done.contains("a")));
   is_broken = false;
   node.advance(20s);
   CHECK(done["a"] == std::vector<std::int64_t>{1, 2});
+  CHECK(done.size() == 6);
+}
+
+TEST_CASE("subscriptions: one name is not taken for two sets of events") {
+  test_node node(declare());
+  const auto take = [](auto& e) { e.acknowledge(); };
+  auto first = node.client().subscribe<received, moved>("labels", take);
+  CHECK_NOTHROW(node.client().subscribe<moved, received>("labels", take));
+  CHECK_THROWS_WITH(node.client().subscribe<moved>("labels", take), Contains("for other events"));
+  first.reset();
+  CHECK_NOTHROW(node.client().subscribe<moved>("labels", take));
+}
+
+TEST_CASE("subscriptions: an acknowledgement counts while the subscription ends") {
+  test_node node(declare());
+  int deliveries = 0;
+  subscription_handle held;
+  const auto take = [&](const received_event<received>& e) {
+    ++deliveries;
+    held.reset();
+    e.acknowledge();
+  };
+  held = node.client().subscribe<received>("labels", take);
+  node.create(goods("a", 1));
+  node.advance(1s);
+  const auto next = node.client().subscribe<received>("labels", take);
+  node.advance(60s);
+  CHECK(deliveries == 1);
 }
 
 TEST_CASE("subscriptions: a follow-up continues the event's trace, and has one effect for any number of deliveries") {

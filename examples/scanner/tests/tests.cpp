@@ -21,11 +21,13 @@ void a_scan_is_booked_once_and_gets_a_label() {
   const auto listener = actors.spawn(scan_listener, spawn_gateway<stock, receive_goods>(actors, node.client()), show);
   const auto labels = subscribe_actor<goods_received>(node.client(), "labels", actors.spawn(label_printer, show));
   for (const std::string line : {"s1 A 5", "s1 A 5", "s2 A 0"}) caf::anon_send(listener, line);
+  caf::anon_send(actors.spawn(scan_listener, spawn_gateway<stock, count_stock>(actors, node.client()), show), std::string("s3 A 1"));
   scheduler.run();
 
   expect_equal(lines.count("s1: 5 on hand"), 2UL);
   expect_equal(lines.count("label: 5 of A"), 1UL);
   expect_equal(lines.count("s2 failed: Field 'qty' must be between 1 and 10000."), 1UL);
+  expect(lines.rbegin()->starts_with("s3 failed: The gateway does not take this message."), "a gateway rejects a command that it lacks");
 }
 
 void an_order_for_an_unknown_product_is_declined() {
