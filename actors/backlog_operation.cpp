@@ -6,8 +6,8 @@
 #include "actors/reports/backlog_scan.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/waiting_change.hpp"
-#include "base/text/program_name.hpp"
-#include "core/completion.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/messages/completion.hpp"
 
 namespace crema::actors {
 

@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "actors/supervision/services.hpp"
-#include "core/backlog.hpp"
+#include "core/queries/backlog.hpp"
 
 namespace crema::actors {
 

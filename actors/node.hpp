@@ -15,25 +15,25 @@
 #include <set>
 #include <string>
 
-#include "actors/backups.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/settings.hpp"
 #include "actors/stored_queries.hpp"
-#include "base/process/lifetime_guard.hpp"
-#include "base/telemetry/duty.hpp"
-#include "base/telemetry/metrics.hpp"
-#include "base/telemetry/trace.hpp"
+#include "core/base/process/lifetime_guard.hpp"
+#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/metrics.hpp"
+#include "core/base/telemetry/trace.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
 #include "core/ports/system_facade.hpp"
 #include "core/ports/view_copy.hpp"
-#include "storage/journal/record.hpp"
+#include "storage/backup/store_copier.hpp"
 #include "storage/kv/faulty/commit_fault.hpp"
+#include "storage/layout/record.hpp"
+#include "storage/layout/shard_map.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/shard_map.hpp"
 
 namespace crema::actors {
 
@@ -173,7 +173,7 @@ class node final : public shard_facade {
   std::atomic<bool> started_{false}, stopped_{false};
   mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished
   const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);  // for subscriptions that outlive it
-  backups backups_;
+  storage::store_copier backups_;
   std::unique_ptr<view_copier> copier_;       // set if views are copied
   std::set<std::uint64_t> letters_resolved_;  // in this run: a letter that two operators resolve at the same moment is resolved once
   std::mutex letters_mutex_;

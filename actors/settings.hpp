@@ -10,7 +10,7 @@
 #include <crema/decider.hpp>
 #include <crema/placement.hpp>
 #include <crema/result.hpp>
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema::actors {
 

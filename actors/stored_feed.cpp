@@ -10,9 +10,9 @@
 #include "actors/node.hpp"
 #include "actors/supervision/services.hpp"
 #include "storage/journal/journal_follower.hpp"
-#include "storage/journal/record.hpp"
 #include "storage/kv/logged/purger.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

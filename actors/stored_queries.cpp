@@ -4,10 +4,10 @@
 #include <optional>
 #include <vector>
 
-#include "core/virtual_view.hpp"
+#include "core/queries/virtual_view.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/queries.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/queries/queries.hpp"
 
 namespace crema::actors {
 

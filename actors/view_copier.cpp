@@ -4,12 +4,12 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "base/process/process.hpp"
-#include "base/process/watched_thread.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/codec.hpp"
-#include "core/health.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/process/watched_thread.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/codec.hpp"
 #include "core/ports/query_port.hpp"
+#include "core/queries/health.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"

@@ -13,12 +13,12 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "base/telemetry/duty.hpp"
-#include "base/telemetry/metrics.hpp"
+#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "core/ports/view_copy.hpp"
+#include "storage/layout/shard_map.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/global_view.hpp"
-#include "storage/tables/shard_map.hpp"
 
 namespace crema::actors {
 

@@ -6,7 +6,7 @@
 // gets a base backup of the same data. Then it prints the requests of an idle day.
 #include <iostream>
 
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 #include "storage/backup/backup_writer.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"

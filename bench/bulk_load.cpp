@@ -27,7 +27,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/node_store.hpp"
-#include "storage/tables/queries.hpp"
+#include "storage/queries/queries.hpp"
 
 namespace {
 

@@ -15,7 +15,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
 

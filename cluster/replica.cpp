@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "base/process/assertion.hpp"
+#include "core/base/process/assertion.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/logged/logged_store.hpp"

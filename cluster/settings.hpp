@@ -41,7 +41,7 @@ struct node_settings {
   transport_settings peer_connections;
   fitness_limits fitness = {};
   std::vector<std::string> contexts = {};       ///< that this node runs, or "none"; empty: the system is not split
-  std::vector<std::string> microservices = {};  ///< the groups of core/microservices.hpp
+  std::vector<std::string> microservices = {};  ///< the groups of core/declaration/microservices.hpp
   std::string microservice = {};                ///< the stored name of the one with `contexts`; empty: a gateway
 };
 

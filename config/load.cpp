@@ -16,8 +16,8 @@
 #include <vector>
 
 #include <crema/text.hpp>
-#include "base/text/program_name.hpp"
 #include "config/registry.hpp"
+#include "core/base/text/program_name.hpp"
 
 namespace crema::config {
 

@@ -7,10 +7,10 @@
 #include <map>
 
 #include <crema/text.hpp>
-#include "base/calendar/cron_calendar.hpp"
-#include "base/text/program_name.hpp"
-#include "base/text/text.hpp"
 #include "config/text_formats.hpp"
+#include "core/base/calendar/cron_calendar.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::config {
 

@@ -13,10 +13,10 @@
 #include <system_error>
 #include <utility>
 
-#include "base/process/process.hpp"
-#include "base/process/wake_batch.hpp"
-#include "base/process/watched_thread.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/process/wake_batch.hpp"
+#include "core/base/process/watched_thread.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/connection/session.hpp"

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/telemetry/metrics.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/access/issuer.hpp"
 #include "http/handlers/router.hpp"

@@ -4,8 +4,8 @@
 
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/maintenance/page_damage.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

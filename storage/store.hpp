@@ -1,7 +1,7 @@
 // The storage port: ordered tables of bytes with one writer and many readers at a committed state. Nothing above it knows LMDB.
 //
 // Implementations are in kv/: logged/ (a log in front of a state store, as nodes use), lmdb/ (on disk), memory/ (for simulation), faulty/
-// (injects failures). Layout of keys and values: storage/tables/layout.hpp and docs/formats/.
+// (injects failures). Layout of keys and values: storage/layout/layout.hpp and docs/formats/.
 //
 // Thread-safety: read() from any thread; write() from one thread at a time. A snapshot belongs to the thread that took it, is short, and is
 // never held across messages. Views returned by a snapshot or cursor are valid until it is destroyed or the cursor moves.

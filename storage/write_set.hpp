@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/wire.hpp"
+#include "core/encoding/wire.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -44,9 +44,9 @@ LIBRARIES = {
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/node_store.hpp",
-            "base/telemetry/log.hpp", "base/telemetry/trace.hpp", "feed/settings.hpp")
+            "core/base/telemetry/log.hpp", "core/base/telemetry/trace.hpp", "core/feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
-CORE = ("core", "base/text", "base/telemetry/duty.hpp", "base/telemetry/trace_context.hpp")
+CORE = ("core/declaration", "core/encoding", "core/messages", "core/ports", "core/queries", "core/values", "core/base/text", "core/base/telemetry/duty.hpp", "core/base/telemetry/trace_context.hpp")
 
 
 class Rule:
@@ -71,62 +71,63 @@ RULES = {
     # These two are written as an adopter would write a provider: against the public headers.
     **module("payments", [], ["nlohmann/json"], posix=False),
     **module("kakaotalk", [], ["nlohmann/json"], posix=False),
-    **module("devices", [*CORE, "base", "config", "http"]),
+    **module("devices", [*CORE, "core/base", "config", "http"]),
     **module("guests", ["config", "http"]),
-    **module("kafka", [*CORE, "base", "config", "feed", "http"], ["nlohmann/json"], only={"Boost": lambda path: path == "modules/kafka/listener.cpp"}),
-    **module("notifications", [*CORE, "app/outbound", "base", "config"], ["OpenSSL"]),
-    **module("otlp", [*CORE, "app/outbound", "base", "config"], ["nlohmann/json"]),
+    **module("kafka", [*CORE, "core/base", "config", "core/feed", "http"], ["nlohmann/json"], only={"Boost": lambda path: path == "modules/kafka/listener.cpp"}),
+    **module("notifications", [*CORE, "app/outbound", "core/base", "config"], ["OpenSSL"]),
+    **module("otlp", [*CORE, "app/outbound", "core/base", "config"], ["nlohmann/json"]),
     **module("phone_numbers", ["config"], ["libphonenumber"]),
     **module("postgresql", [*CORE, "config"], ["nlohmann/json", "libpq"]),
     "include": Rule([], posix=False, only={"CAF": lambda path: path == "include/crema/caf.hpp"}),
     # A system may use only the public headers and its own files, like a system in another repository.
     "behaviors": Rule([], posix=False, beside=True),
     "examples": Rule([], posix=False, beside=True, only={"CAF": lambda path: path.startswith("examples/scanner/")}),
-    "base/text": Rule(["base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
-    "base/calendar": Rule(["base/calendar"], ["cctz"], posix=False, public=False),
-    "base/process": Rule(["base/process"], ["Abseil", "jemalloc", "libsystemd"], public=False),
-    "base/tls": Rule(["base/process", "base/telemetry", "base/tls"], ["Boost", "OpenSSL"], public=False),
-    "base/telemetry": Rule(["base/text", "base/telemetry"], public=False,
-                           only={"spdlog": lambda path: path == "base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
-    "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/signature.cpp", "xxHash": lambda path: path == "core/idempotency.cpp", "cctz": lambda path: path in ("core/calendar.cpp", "core/json.cpp")}),
-    "storage": Rule([*CORE, "base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
-    "storage/kv": Rule(["base/text", "base/process", "core/wire.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
+    "core/base/text": Rule(["core/base/text"], posix=False, public=False, only={"ICU": lambda path: path.endswith(".cpp")}),
+    "core/base/calendar": Rule(["core/base/calendar"], ["cctz"], posix=False, public=False),
+    "core/base/process": Rule(["core/base/process"], ["Abseil", "jemalloc", "libsystemd"], public=False),
+    "core/base/tls": Rule(["core/base/process", "core/base/telemetry", "core/base/tls"], ["Boost", "OpenSSL"], public=False),
+    "core/base/telemetry": Rule(["core/base/text", "core/base/telemetry"], public=False,
+                           only={"spdlog": lambda path: path == "core/base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
+    "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/messages/signature.cpp", "xxHash": lambda path: path == "core/messages/idempotency.cpp", "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
+    "storage": Rule([*CORE, "core/base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
+    "storage/kv": Rule(["core/base/text", "core/base/process", "core/encoding/wire.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
                        public=False, only={"LMDB": lambda path: path.startswith("storage/kv/lmdb/")}),
-    "http/identity": Rule([*CORE, "http/identity", "base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
-    "feed": Rule([*CORE, "base/process", "base/telemetry", "feed"], ["nlohmann/json"]),
+    "http/identity": Rule([*CORE, "http/identity", "core/base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
+    "core/feed": Rule([*CORE, "core/base/process", "core/base/telemetry", "core/feed"], ["nlohmann/json"]),
     # Each component's settings struct is filled where the settings are declared.
-    "config": Rule([*CORE, "base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
+    "config": Rule([*CORE, "core/base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
     "app/cli": Rule([*CORE, "config", "app/outbound", "app/cli", "app/module/module_command.hpp"], ["nlohmann/json", "CLI11"]),
     # Ports only: the composition root chooses the store.
-    "actors": Rule([*CORE, "base/calendar", "base/process", "storage", "base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
-    "cluster": Rule([*CORE, "base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
+    "actors": Rule([*CORE, "core/base/calendar", "core/base/process", "storage", "core/base/telemetry", "actors"], ["CAF", "nlohmann/json", "xxHash", "hash tables"], not_folders=STORES),
+    "cluster": Rule([*CORE, "core/base", "storage", "actors", "cluster"], ["CAF", "OpenSSL", "nlohmann/json", "xxHash"],
                     only={"Boost": lambda path: path.startswith("cluster/transport/")}, not_folders=STORES),
-    "http": Rule([*CORE, "base", "feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
+    "http": Rule([*CORE, "core/base", "core/feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
-    "app/drill": Rule(["app/drill", "app/outbound", "base/process"], ["nlohmann/json"], beside=True),
-    "app/backup": Rule([*CORE, "actors/backups.hpp", "actors/runtime/clock.hpp", "app/backup", "app/outbound", "base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
+    "app/drill": Rule(["app/drill", "app/outbound", "core/base/process"], ["nlohmann/json"], beside=True),
+    "app/backup": Rule([*CORE, "actors/runtime/clock.hpp", "app/backup", "app/outbound", "core/base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
     "app/new": Rule(["app/new"], posix=False, beside=True),
-    "app/client": Rule([*CORE, "app/client", "base", "feed", "http"], ["nlohmann/json"]),
-    "app/serve": Rule([*CORE, "app/cli", "app/client", "app/serve", "app/commands", "app/module", "app/outbound", "base", "config", "feed", "http", "storage"], ["nlohmann/json"]),
+    "app/client": Rule([*CORE, "app/client", "core/base", "core/feed", "http"], ["nlohmann/json"]),
+    "app/serve": Rule([*CORE, "app/cli", "app/client", "app/serve", "app/commands", "app/module", "app/outbound", "core/base", "config", "core/feed", "http", "storage"], ["nlohmann/json"]),
     # The commands that app/serve runs. They assemble the components, and use no library directly.
-    "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "base", "cluster", "config", "feed", "http", "storage"]),
-    "app/outbound": Rule([*CORE, "base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
+    "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "core/base", "cluster", "config", "core/feed", "http", "storage"]),
+    "app/outbound": Rule([*CORE, "core/base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
     "app/module": Rule([*CORE, "app/module", "config"]),
     # Assembles nodes for tests, as app/ does. It depends on no system and no test framework.
-    "testkit": Rule([*CORE, "actors", "app/client", "base", "cluster", "config", "feed", "http", "modules/payments", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
+    "app/testkit": Rule([*CORE, "actors", "app/client", "core/base", "cluster", "config", "core/feed", "http", "modules/payments", "storage", "app/testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
     # A test of pure rules links no node.
-    "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
+    "app/testkit/rules": Rule([*CORE, "app/testkit/rules"], posix=False),
 }
 FREE = ("tests", "bench")
 PROGRAM = ("app/main.cpp", "app/systems.hpp")  # the program `crema`, which names its systems
 
-ENGINE = re.compile(r"(actors|app(?!/drill/)|base|cluster|config|core|feed|http|include|storage|testkit|web)/")
+ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|storage|web)/")
 MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
 WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 
 # The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all
 # of them.
 ROOMS = {
+    "storage": ["store", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
     "actors": ["settings", "runtime", "messaging", "calls", "entity", "background", "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
@@ -137,7 +138,7 @@ def library_of(name):
 
 
 def judge_angle(path, rule, name):
-    if name in MODULE_HEADERS and ENGINE.match(path) and not path.startswith("testkit/"):  # it simulates payment providers
+    if name in MODULE_HEADERS and ENGINE.match(path) and not path.startswith("app/testkit/"):  # it simulates payment providers
         return "the engine includes no module"
     if name.startswith("crema/"):
         return None if rule.public else "the public headers stand above this layer"
@@ -159,7 +160,7 @@ def height(path):
     """The rank of a file within its layer."""
     folder, room = path.split("/")[:2]
     rooms = ROOMS[folder]
-    room = room.split(".")[0]
+    room = room.split(".")[0].replace("node_store", "maintenance")  # it checks pages as it opens a store, and maintenance opens stores
     return rooms.index(room) if room in rooms else len(rooms)
 
 
@@ -183,10 +184,10 @@ def violations(root):
         if source.suffix not in (".cpp", ".hpp", ".h") or not source.is_file():
             continue
         path = source.relative_to(root).as_posix()
-        folder, room = (*path.split("/"), "")[:2]
+        folder = path.split("/")[0]
         if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"(behaviors|examples|modules)/\w+/(tests|build)/", path):
             continue
-        layer = next((name for name in (f"{folder}/{room}", folder) if name in RULES), None)
+        layer = next((name for name in map(str, pathlib.PurePosixPath(path).parents) if name in RULES), None)
         if layer is None:
             found.append(f"{path}: the folder has no rule in tests/layering_test.py")
             continue
@@ -236,29 +237,29 @@ class Canaries(unittest.TestCase):
             ("behaviors/cafeteria/order.hpp", "<unistd.h>"),
             ("behaviors/cafeteria/order.hpp", '"storage/store.hpp"'),
             ("behaviors/cafeteria/order.hpp", '"behaviors/hotel/room.hpp"'),
-            ("core/json.cpp", '"behaviors/cafeteria/order.hpp"'),
-            ("behaviors/cafeteria/order.hpp", '"core/json.hpp"'),
+            ("core/encoding/json.cpp", '"behaviors/cafeteria/order.hpp"'),
+            ("behaviors/cafeteria/order.hpp", '"core/encoding/json.hpp"'),
             ("behaviors/cafeteria/order.hpp", "<nlohmann/json.hpp>"),
             ("examples/cafe/src/order.cpp", '"modules/payments/checkout.hpp"'),
-            ("modules/payments/stripe.cpp", '"core/json.hpp"'),
-            ("include/crema/record.hpp", '"core/codec.hpp"'),
+            ("modules/payments/stripe.cpp", '"core/encoding/json.hpp"'),
+            ("include/crema/record.hpp", '"core/encoding/codec.hpp"'),
             ("include/crema/record.hpp", "<boost/asio.hpp>"),
-            ("base/telemetry/log.cpp", "<crema/record.hpp>"),
-            ("base/tls/certificates.cpp", '"storage/store.hpp"'),
+            ("core/base/telemetry/log.cpp", "<crema/record.hpp>"),
+            ("core/base/tls/certificates.cpp", '"storage/store.hpp"'),
             ("app/commands/served_system.cpp", '"behaviors/cafeteria/cafeteria.hpp"'),
             ("http/server.cpp", '"modules/kafka/listener.hpp"'),
             ("http/server.cpp", "<crema/guests.hpp>"),
             ("app/serve/serve.cpp", '"modules/otlp/exporter.hpp"'),
             ("modules/guests/module.cpp", '"modules/devices/device.hpp"'),
-            ("testkit/virtual_node.hpp", "<catch2/catch.hpp>"),
-            ("testkit/sim/simulated_clients.cpp", '"tests/support/hand_clock.hpp"'),
-            ("testkit/rules/expect.cpp", '"actors/node.hpp"'),
-            ("actors/node.cpp", '"testkit/rng.hpp"'),
+            ("app/testkit/virtual_node.hpp", "<catch2/catch.hpp>"),
+            ("app/testkit/sim/simulated_clients.cpp", '"tests/support/hand_clock.hpp"'),
+            ("app/testkit/rules/expect.cpp", '"actors/node.hpp"'),
+            ("actors/node.cpp", '"app/testkit/rng.hpp"'),
             ("storage/kv/memory/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),
             ("storage/kv/memory/store.cpp", '"storage/kv/lmdb/store.hpp"'),
             ("storage/store.hpp", '"storage/kv/lmdb/store.hpp"'),
-            ("storage/kv/lmdb/store.cpp", '"storage/tables/layout.hpp"'),
+            ("storage/kv/lmdb/store.cpp", '"storage/layout/layout.hpp"'),
             ("storage/kv/log/segment.cpp", "<crema/record.hpp>"),
             ("storage/store.hpp", '"behaviors/cafeteria/order.hpp"'),
             ("actors/node.cpp", '"storage/kv/lmdb/store.hpp"'),
@@ -274,9 +275,9 @@ class Canaries(unittest.TestCase):
             ("http/connection/session.cpp", '"storage/store.hpp"'),
             ("http/connection/session.cpp", "<openssl/ssl.h>"),
             ("http/connection/session.cpp", '"actors/node.hpp"'),
-            ("base/telemetry/log.hpp", "<spdlog/spdlog.h>"),
-            ("base/telemetry/metrics.hpp", "<prometheus/counter.h>"),
-            ("base/telemetry/log.cpp", "<boost/asio.hpp>"),
+            ("core/base/telemetry/log.hpp", "<spdlog/spdlog.h>"),
+            ("core/base/telemetry/metrics.hpp", "<prometheus/counter.h>"),
+            ("core/base/telemetry/log.cpp", "<boost/asio.hpp>"),
             ("config/registry.cpp", '"actors/node.hpp"'),
             ("app/commands/served_system.cpp", "<caf/actor.hpp>"),
             ("config/registry.cpp", "<CLI/CLI.hpp>"),
@@ -300,7 +301,7 @@ class Canaries(unittest.TestCase):
     def test_allowed_includes_are_not(self):
         for path, include in [
             ("behaviors/cafeteria/order.hpp", "<crema/decider.hpp>"),
-            ("core/json.hpp", "<nlohmann/json_fwd.hpp>"),
+            ("core/encoding/json.hpp", "<nlohmann/json_fwd.hpp>"),
             ("behaviors/cafeteria/order.cpp", '"order.hpp"'),
             ("storage/kv/lmdb/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<sys/statvfs.h>"),
@@ -313,7 +314,7 @@ class Canaries(unittest.TestCase):
             ("app/outbound/client.cpp", "<openssl/ssl.h>"),
             ("app/outbound/client.cpp", "<curl/curl.h>"),
             ("app/cli/remote.cpp", '"app/outbound/client.hpp"'),
-            ("base/telemetry/log_spdlog.hpp", "<spdlog/async.h>"),
+            ("core/base/telemetry/log_spdlog.hpp", "<spdlog/async.h>"),
             ("app/cli/cli.cpp", "<CLI/CLI.hpp>"),
             ("config/settings.hpp", '"actors/settings.hpp"'),
             ("app/commands/served_system.cpp", '"actors/node.hpp"'),

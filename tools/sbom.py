@@ -47,7 +47,7 @@ def debian_packages(build):
 
 def crates():
     """The crates linked into the library, without build dependencies."""
-    listed = output_of("cargo", "tree", "--locked", "--offline", "--manifest-path", ROOT / "base/rust/Cargo.toml", "--edges", "no-build,no-dev", "--prefix", "none")
+    listed = output_of("cargo", "tree", "--locked", "--offline", "--manifest-path", ROOT / "core/base/rust/Cargo.toml", "--edges", "no-build,no-dev", "--prefix", "none")
     for name, version in sorted(set(re.findall(r"^(\S+) v(\S+)(?: \(\*\)| \(proc-macro\))*$", listed, re.MULTILINE))):
         yield component(name, version, "cargo")
 

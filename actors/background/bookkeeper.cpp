@@ -3,8 +3,8 @@
 #include <utility>
 #include "actors/background/cover_position.hpp"
 #include "actors/background/duty_names.hpp"
-#include "base/telemetry/log.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

@@ -10,7 +10,7 @@
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/unreadable_input.hpp"
-#include "base/telemetry/duty.hpp"
+#include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "actors/background/duty_names.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/time_left.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/time_left.hpp"
 #include "storage/tables/build.hpp"
 
 namespace crema::actors {

@@ -7,7 +7,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/settings.hpp"
-#include "base/telemetry/duty.hpp"
+#include "core/base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

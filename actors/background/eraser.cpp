@@ -5,9 +5,9 @@
 
 #include "actors/background/builder.hpp"
 #include "actors/calls/call_dispatcher.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
-#include "core/forgotten.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/messages/forgotten.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/global_view.hpp"

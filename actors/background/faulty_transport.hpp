@@ -11,7 +11,7 @@
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/span_recorder.hpp"
-#include "base/process/lifetime_guard.hpp"
+#include "core/base/process/lifetime_guard.hpp"
 #include "core/ports/service_transport.hpp"
 
 namespace crema::actors {

@@ -9,7 +9,7 @@
 #include "actors/background/cover_position.hpp"
 #include "actors/background/duty_names.hpp"
 #include "actors/runtime/journal_message.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/tables/build.hpp"
 #include "storage/tables/global_view.hpp"
 

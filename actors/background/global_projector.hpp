@@ -15,7 +15,7 @@
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/synchronized.hpp"
 #include "actors/runtime/unreadable_input.hpp"
-#include "base/telemetry/duty.hpp"
+#include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {
 

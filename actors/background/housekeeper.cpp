@@ -8,9 +8,9 @@
 
 #include "actors/background/duty_names.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
-#include "base/process/step.hpp"
-#include "base/telemetry/log.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

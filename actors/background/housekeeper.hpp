@@ -11,7 +11,7 @@
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_ages.hpp"
 #include "actors/settings.hpp"
-#include "base/telemetry/duty.hpp"
+#include "core/base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

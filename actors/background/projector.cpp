@@ -9,7 +9,7 @@
 
 #include "actors/background/builder.hpp"
 #include "actors/background/duty_names.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/build.hpp"
 #include "storage/tables/projection.hpp"

@@ -12,7 +12,7 @@
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/span_recorder.hpp"
-#include "base/telemetry/duty.hpp"
+#include "core/base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

@@ -9,14 +9,14 @@
 
 #include <crema/calendar.hpp>
 #include "actors/background/duty_names.hpp"
-#include "base/calendar/cron_calendar.hpp"
-#include "base/process/step.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/addressing.hpp"
-#include "core/json.hpp"
-#include "core/microservices.hpp"
+#include "core/base/calendar/cron_calendar.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/encoding/json.hpp"
+#include "core/messages/addressing.hpp"
+#include "storage/layout/schedule_marks.hpp"
 #include "storage/tables/restore_marks.hpp"
-#include "storage/tables/schedule_marks.hpp"
 
 namespace crema::actors {
 

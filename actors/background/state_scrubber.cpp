@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/tables/build_state.hpp"
 
 namespace crema::actors {

@@ -10,13 +10,13 @@
 #include "actors/background/duty_names.hpp"
 #include "actors/calls/pause.hpp"
 #include "actors/runtime/inbox.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/implicit_entry.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/sweep_cursor.hpp"
 #include "storage/tables/build_state.hpp"
-#include "storage/tables/implicit_entry.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/sweep_cursor.hpp"
 
 namespace crema::actors {
 

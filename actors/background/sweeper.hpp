@@ -15,7 +15,7 @@
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/settings.hpp"
-#include "base/telemetry/duty.hpp"
+#include "core/base/telemetry/duty.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

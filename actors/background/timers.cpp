@@ -10,7 +10,7 @@
 
 #include "actors/runtime/inbox.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

@@ -26,7 +26,7 @@
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/settings.hpp"
-#include "base/telemetry/metrics.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
 #include "storage/store.hpp"

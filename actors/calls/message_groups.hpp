@@ -12,8 +12,8 @@
 #include <utility>
 
 #include <crema/declaration.hpp>
-#include "base/process/assertion.hpp"
-#include "storage/journal/record.hpp"
+#include "core/base/process/assertion.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

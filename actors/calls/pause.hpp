@@ -6,7 +6,7 @@
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/journal.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {

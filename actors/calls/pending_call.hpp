@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "base/process/assertion.hpp"
-#include "storage/journal/record.hpp"
+#include "core/base/process/assertion.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

@@ -5,14 +5,14 @@
 
 #include "actors/messaging/ask_client.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
-#include "core/addressing.hpp"
-#include "core/forgotten.hpp"
-#include "core/nested.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/queries.hpp"
-#include "storage/tables/sweep_cursor.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/messages/addressing.hpp"
+#include "core/messages/forgotten.hpp"
+#include "core/values/nested.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/sweep_cursor.hpp"
+#include "storage/queries/queries.hpp"
 
 namespace crema::actors {
 

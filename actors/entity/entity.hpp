@@ -29,10 +29,10 @@
 #include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/settings.hpp"
-#include "base/process/step.hpp"
+#include "core/base/process/step.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/states/refold.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "actors/runtime/delivery.hpp"
-#include "core/admission_control.hpp"
+#include "core/messages/admission_control.hpp"
 
 namespace crema::actors {
 

@@ -18,10 +18,10 @@
 #include "actors/entity/mailbox.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
 #include "actors/runtime/inbox.hpp"
-#include "base/process/backoff.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/base/process/backoff.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

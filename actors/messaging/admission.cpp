@@ -4,7 +4,7 @@
 #include <deque>
 
 #include "actors/runtime/actor_scheduler.hpp"
-#include "core/admission_control.hpp"
+#include "core/messages/admission_control.hpp"
 
 namespace crema::actors {
 

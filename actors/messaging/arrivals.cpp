@@ -5,9 +5,9 @@
 #include <utility>
 
 #include <crema/text.hpp>
-#include "core/codec.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/lost_records.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/lost_records.hpp"
 
 namespace crema::actors {
 

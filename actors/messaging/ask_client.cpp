@@ -6,9 +6,9 @@
 #include <map>
 
 #include "actors/messaging/ask_message.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/text.hpp"
-#include "core/microservices.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
 
 namespace crema::actors {
 

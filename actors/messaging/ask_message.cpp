@@ -1,6 +1,6 @@
 #include "actors/messaging/ask_message.hpp"
 
-#include "core/reply_codec.hpp"
+#include "core/encoding/reply_codec.hpp"
 
 namespace crema::actors {
 

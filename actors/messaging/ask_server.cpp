@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "actors/messaging/ask_message.hpp"
-#include "base/process/step_label.hpp"
-#include "base/telemetry/log.hpp"
-#include "storage/tables/lost_records.hpp"
+#include "core/base/process/step_label.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "storage/layout/lost_records.hpp"
 
 namespace crema::actors {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "actors/runtime/journal_message.hpp"
-#include "base/telemetry/log.hpp"
-#include "storage/tables/lost_records.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "storage/layout/lost_records.hpp"
 
 namespace crema::actors {
 

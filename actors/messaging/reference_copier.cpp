@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "actors/messaging/reference_message.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/codec.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::actors {
 

@@ -1,6 +1,6 @@
 #include "actors/messaging/reference_message.hpp"
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::actors {
 

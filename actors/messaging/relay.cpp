@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "actors/runtime/message_dispatcher.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/codec.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

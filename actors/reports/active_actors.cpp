@@ -5,7 +5,7 @@
 #include "actors/entity/actor_survey.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
-#include "base/process/watchdog.hpp"
+#include "core/base/process/watchdog.hpp"
 
 namespace crema::actors {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "actors/supervision/services.hpp"
-#include "core/backlog.hpp"
+#include "core/queries/backlog.hpp"
 
 namespace crema::actors {
 

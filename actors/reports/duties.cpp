@@ -6,12 +6,12 @@
 #include "actors/background/scheduler.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
-#include "base/text/text.hpp"
-#include "core/microservices.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/schedule_marks.hpp"
 #include "storage/tables/projection.hpp"
-#include "storage/tables/schedule_marks.hpp"
 
 namespace crema::actors {
 

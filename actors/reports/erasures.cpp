@@ -3,7 +3,7 @@
 
 #include "actors/background/duty_names.hpp"
 #include "actors/reports/reports.hpp"
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "storage/erasure/erasure.hpp"
 
 namespace crema::actors {

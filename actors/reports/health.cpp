@@ -11,13 +11,13 @@
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/services.hpp"
-#include "base/text/text.hpp"
-#include "core/health.hpp"
-#include "core/json.hpp"
-#include "core/microservices.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/health.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 

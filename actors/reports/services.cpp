@@ -5,8 +5,8 @@
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "actors/supervision/services.hpp"
-#include "base/text/program_name.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/base/text/program_name.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {

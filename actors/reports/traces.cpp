@@ -9,9 +9,9 @@
 
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
-#include "core/json.hpp"
-#include "core/principal_codec.hpp"
-#include "storage/journal/causal_tree.hpp"
+#include "core/encoding/json.hpp"
+#include "core/encoding/principal_codec.hpp"
+#include "storage/queries/causal_tree.hpp"
 
 namespace crema::actors {
 

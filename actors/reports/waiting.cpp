@@ -9,9 +9,9 @@
 #include "actors/reports/backlog_scan.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

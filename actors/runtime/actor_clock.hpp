@@ -9,7 +9,7 @@
 #include <mutex>
 #include <utility>
 
-#include "base/process/loop_pool.hpp"
+#include "core/base/process/loop_pool.hpp"
 
 namespace crema::actors {
 

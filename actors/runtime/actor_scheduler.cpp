@@ -4,7 +4,7 @@
 #include <string>
 
 #include "actors/runtime/base_actor.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema::actors {
 

@@ -5,7 +5,7 @@
 
 #include "actors/runtime/actor_scheduler.hpp"
 #include "actors/runtime/base_actor.hpp"
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::actors {
 

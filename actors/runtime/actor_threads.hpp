@@ -8,8 +8,8 @@
 
 #include <crema/declaration.hpp>
 #include "actors/runtime/commit_rounds.hpp"
-#include "base/process/loop_pool.hpp"
-#include "base/process/worker_pool.hpp"
+#include "core/base/process/loop_pool.hpp"
+#include "core/base/process/worker_pool.hpp"
 
 namespace crema::actors {
 

@@ -12,7 +12,7 @@
 #include <list>
 #include <mutex>
 
-#include "base/process/event_loop.hpp"
+#include "core/base/process/event_loop.hpp"
 
 namespace crema::actors {
 

@@ -12,8 +12,8 @@
 
 #include "actors/runtime/synchronized.hpp"
 #include "actors/settings.hpp"
-#include "storage/journal/record.hpp"
-#include "storage/tables/used_numbers.hpp"
+#include "storage/layout/record.hpp"
+#include "storage/layout/used_numbers.hpp"
 
 namespace crema::actors {
 

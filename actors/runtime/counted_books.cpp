@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/step.hpp"
-#include "base/telemetry/log.hpp"
-#include "storage/tables/lost_records.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "storage/layout/lost_records.hpp"
 
 namespace crema::actors {
 

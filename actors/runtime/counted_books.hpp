@@ -20,7 +20,7 @@
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/journal_message.hpp"
 #include "actors/runtime/locator.hpp"
-#include "core/book_sums.hpp"
+#include "core/queries/book_sums.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/stored_books.hpp"
 

@@ -3,7 +3,7 @@
 #include <bit>
 
 #include "actors/runtime/message_dispatcher.hpp"
-#include "base/process/step_label.hpp"
+#include "core/base/process/step_label.hpp"
 
 namespace crema::actors {
 

@@ -13,10 +13,10 @@
 #include <variant>
 #include <vector>
 
-#include "base/process/assertion.hpp"
-#include "core/completion.hpp"
+#include "core/base/process/assertion.hpp"
+#include "core/messages/completion.hpp"
 #include "core/ports/command_port.hpp"
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

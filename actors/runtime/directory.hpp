@@ -7,7 +7,7 @@
 #include "actors/runtime/handle_slot.hpp"
 #include "actors/runtime/suspension.hpp"
 #include "actors/runtime/synchronized.hpp"
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include <crema/text.hpp>
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::actors {
 

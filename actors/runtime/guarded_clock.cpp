@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
-#include "core/json.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::actors {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

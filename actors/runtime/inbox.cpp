@@ -1,7 +1,7 @@
 #include "actors/runtime/inbox.hpp"
 
-#include "core/codec.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

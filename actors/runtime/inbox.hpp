@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/codec.hpp"
-#include "storage/journal/record.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/record.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

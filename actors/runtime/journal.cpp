@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/assertion.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/assertion.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

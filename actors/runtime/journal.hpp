@@ -23,10 +23,10 @@
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
-#include "base/telemetry/metrics.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "storage/journal/journal_follower.hpp"
-#include "storage/journal/record.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

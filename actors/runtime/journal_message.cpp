@@ -1,6 +1,6 @@
 #include "actors/runtime/journal_message.hpp"
 
-#include "core/wire.hpp"
+#include "core/encoding/wire.hpp"
 
 namespace crema::actors {
 

@@ -2,9 +2,9 @@
 
 #include <crema/declaration.hpp>
 #include "actors/settings.hpp"
-#include "storage/journal/record.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/shard_map.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
+#include "storage/layout/shard_map.hpp"
 
 namespace crema::actors {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

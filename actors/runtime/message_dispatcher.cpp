@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "actors/runtime/inbox.hpp"
-#include "core/codec.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

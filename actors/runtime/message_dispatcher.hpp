@@ -28,8 +28,8 @@
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/waiting_change.hpp"
 #include "actors/settings.hpp"
-#include "base/telemetry/metrics.hpp"
-#include "storage/journal/record.hpp"
+#include "core/base/telemetry/metrics.hpp"
+#include "storage/layout/record.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {

@@ -17,7 +17,7 @@
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/journal.hpp"
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "core/codec.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

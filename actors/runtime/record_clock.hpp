@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "actors/runtime/clock.hpp"
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "actors/runtime/base_actor.hpp"
-#include "base/process/step.hpp"
-#include "base/text/text.hpp"
-#include "core/microservices.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/build_state.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::actors {
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

@@ -10,8 +10,8 @@
 #include <crema/placement.hpp>
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/delivery.hpp"
-#include "base/telemetry/trace.hpp"
-#include "storage/journal/record.hpp"
+#include "core/base/telemetry/trace.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::actors {
 

@@ -1,7 +1,7 @@
 #include "actors/runtime/unreadable_input.hpp"
 
-#include "base/telemetry/log.hpp"
-#include "core/microservices.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/declaration/microservices.hpp"
 
 namespace crema::actors {
 

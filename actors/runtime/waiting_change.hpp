@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "actors/runtime/delivery.hpp"
-#include "core/backlog.hpp"
+#include "core/queries/backlog.hpp"
 
 namespace crema::actors {
 

@@ -14,7 +14,7 @@
 #include "actors/entity/partition_supervisor.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/supervision/supervisor.hpp"
-#include "core/admission_control.hpp"
+#include "core/messages/admission_control.hpp"
 
 namespace crema::actors {
 

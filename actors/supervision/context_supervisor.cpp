@@ -14,9 +14,9 @@
 #include "actors/messaging/relay.hpp"
 #include "actors/supervision/bulkhead.hpp"
 #include "actors/supervision/supervisor.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/projection.hpp"
 
 namespace crema::actors {

@@ -6,7 +6,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
-#include "base/process/backoff.hpp"
+#include "core/base/process/backoff.hpp"
 
 namespace crema::actors {
 

@@ -20,8 +20,8 @@
 #include "actors/messaging/journal_server.hpp"
 #include "actors/messaging/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
-#include "core/microservices.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/declaration/microservices.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 

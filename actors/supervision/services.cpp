@@ -1,10 +1,10 @@
 #include "actors/supervision/services.hpp"
 
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {

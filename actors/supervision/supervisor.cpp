@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema::actors {
 

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/backup/parse_xml.hpp"
-#include "base/process/c_deleter.hpp"
+#include "core/base/process/c_deleter.hpp"
 #include "storage/backup/object_store.hpp"
 
 namespace crema::offsite {

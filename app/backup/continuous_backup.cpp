@@ -5,8 +5,8 @@
 
 #include "app/backup/encrypted_store.hpp"
 #include "app/backup/s3_store.hpp"
-#include "base/process/process.hpp"
-#include "core/health.hpp"
+#include "core/base/process/process.hpp"
+#include "core/queries/health.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/interruptible_store.hpp"
 #include "storage/kv/directory/data_directory.hpp"

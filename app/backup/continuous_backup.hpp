@@ -9,9 +9,9 @@
 
 #include "actors/runtime/clock.hpp"
 #include "app/backup/settings.hpp"
-#include "base/process/loop_pool.hpp"
-#include "base/telemetry/duty.hpp"
-#include "base/telemetry/metrics.hpp"
+#include "core/base/process/loop_pool.hpp"
+#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "storage/backup/backup_scheduler.hpp"
 
 namespace crema::offsite {

@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "base/process/c_deleter.hpp"
+#include "core/base/process/c_deleter.hpp"
 
 namespace crema::offsite {
 

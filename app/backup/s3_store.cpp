@@ -7,7 +7,7 @@
 
 #include <crema/external/signature.hpp>
 #include "app/backup/parse_xml.hpp"
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 #include "storage/backup/interruptible_store.hpp"
 
 namespace crema::offsite {

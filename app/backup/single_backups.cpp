@@ -2,12 +2,12 @@
 
 #include <fstream>
 
-#include "actors/backups.hpp"
 #include "app/backup/continuous_backup.hpp"
-#include "base/process/process.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/backup/data_copy.hpp"
 #include "storage/backup/download.hpp"
+#include "storage/backup/store_copier.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
@@ -61,9 +61,9 @@ void single_backups::start(const fs::path& directory, done_handler done) {
       storage::make_empty_directory(directory);
       if (!fs::create_directory(copies)) throw storage::storage_error(storage::storage_errc::locked, "Another backup is written there.");
     };
-    if (auto why = actors::attempt_backup(claim)) return tell(std::move(why));
+    if (auto why = storage::attempt_backup(claim)) return tell(std::move(why));
     p->node.backup({copies}, [=, at_ms = static_cast<std::uint64_t>(p->time.wall().ms)](std::optional<rejection> why) {
-      if (!why) why = actors::attempt_backup([&] { store(*p, directory, at_ms, stop); });  // on the thread of the last copy
+      if (!why) why = storage::attempt_backup([&] { store(*p, directory, at_ms, stop); });  // on the thread of the last copy
       if (why) remove_contents(directory);
       tell(std::move(why));
     });

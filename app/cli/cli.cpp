@@ -17,11 +17,11 @@
 #include <crema/text.hpp>
 #include "app/cli/remote.hpp"
 #include "app/cli/sql_export.hpp"
-#include "base/text/program_name.hpp"
 #include "config/registry.hpp"
 #include "config/text_formats.hpp"
-#include "core/backlog.hpp"
-#include "core/json.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/backlog.hpp"
 
 namespace crema::cli {
 

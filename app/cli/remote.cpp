@@ -11,9 +11,9 @@
 
 #include "app/cli/cli.hpp"
 #include "app/cli/terminal.hpp"
-#include "base/text/program_name.hpp"
-#include "base/text/text.hpp"
-#include "core/json.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::cli {
 

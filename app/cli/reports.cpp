@@ -12,8 +12,8 @@
 
 #include "app/cli/remote.hpp"
 #include "app/cli/terminal.hpp"
-#include "base/text/program_name.hpp"
-#include "core/json.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::cli {
 

@@ -7,9 +7,9 @@
 #include <set>
 #include <thread>
 
-#include "base/text/text.hpp"
-#include "core/flat_table.hpp"
-#include "core/json.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/flat_table.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::cli {
 

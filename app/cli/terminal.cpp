@@ -9,8 +9,8 @@
 #include <ostream>
 #include <string_view>
 
-#include "base/text/text.hpp"
-#include "core/json.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::cli {
 

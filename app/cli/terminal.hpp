@@ -20,8 +20,8 @@ terminal terminal_of_stdout();
 /// Does nothing unless standard output is a terminal.
 void clear_terminal();
 
-// Escapes control and bidirectional characters in everything written to a stream (base/text/text.hpp). The escapes are those of JSON, so
-// JSON stays valid. Replaces the stream's buffer for its lifetime. Not thread-safe.
+// Escapes control and bidirectional characters in everything written to a stream (core/base/text/text.hpp). The escapes are those of JSON,
+// so JSON stays valid. Replaces the stream's buffer for its lifetime. Not thread-safe.
 class visible_output : private std::streambuf {
  public:
   explicit visible_output(std::ostream& stream);

@@ -12,9 +12,9 @@
 #include <crema/principal.hpp>
 #include <crema/text.hpp>
 #include "app/cli/remote.hpp"
-#include "base/text/program_name.hpp"
-#include "base/text/text.hpp"
-#include "core/json.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::cli {
 

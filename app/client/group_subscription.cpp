@@ -5,9 +5,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/process/backoff.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/json.hpp"
+#include "core/base/process/backoff.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema {
 

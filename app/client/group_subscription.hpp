@@ -1,4 +1,4 @@
-// One subscription of a program: a member of a consumer group, as one over HTTP is (feed/batches.hpp).
+// One subscription of a program: a member of a consumer group, as one over HTTP is (core/feed/batches.hpp).
 //
 // It claims a batch at the coordinator, reads its events on this node, and gives them to the handler one by one. Then it commits the offset
 // behind the last acknowledged one, which also ends the claim. After any failure, it claims again.
@@ -19,8 +19,8 @@
 
 #include <crema/system_client.hpp>
 #include "app/client/node_link.hpp"
-#include "base/telemetry/duty.hpp"
-#include "feed/batches.hpp"
+#include "core/base/telemetry/duty.hpp"
+#include "core/feed/batches.hpp"
 
 namespace crema {
 

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include <crema/text.hpp>
-#include "base/telemetry/log.hpp"
-#include "base/text/text.hpp"
-#include "core/idempotency.hpp"
-#include "core/json.hpp"
-#include "core/row_lookup.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
+#include "core/messages/idempotency.hpp"
+#include "core/queries/row_lookup.hpp"
 
 namespace crema {
 

@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "app/client/task_queue.hpp"
-#include "base/telemetry/trace.hpp"
+#include "core/base/telemetry/trace.hpp"
+#include "core/feed/event_feed.hpp"
 #include "core/ports/system_facade.hpp"
-#include "feed/event_feed.hpp"
 
 namespace crema {
 

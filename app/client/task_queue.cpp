@@ -3,8 +3,8 @@
 #include <exception>
 #include <utility>
 
-#include "base/process/process.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema {
 

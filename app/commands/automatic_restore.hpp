@@ -9,8 +9,8 @@
 #include <thread>
 
 #include "app/commands/system_catalog.hpp"
-#include "base/process/process.hpp"
 #include "config/registry.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::commands {
 

@@ -8,8 +8,8 @@
 #include <stop_token>
 #include <utility>
 
-#include "base/process/process.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "http/identity/tokens.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 

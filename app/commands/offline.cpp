@@ -11,33 +11,33 @@
 #include "app/commands/recovery.hpp"
 #include "app/commands/served_system.hpp"
 #include "app/module/module_list.hpp"
-#include "base/process/process.hpp"
-#include "base/text/program_name.hpp"
 #include "cluster/member/member.hpp"
 #include "cluster/transport/development_certificates.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
-#include "core/json.hpp"
-#include "core/microservices.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/encoding/json.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
 #include "storage/backup/download.hpp"
+#include "storage/backup/restore/lost_shard.hpp"
+#include "storage/backup/restore/restore.hpp"
 #include "storage/backup/retrying_store.hpp"
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/erasure/restored_erasures.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/maintenance/log_loss.hpp"
-#include "storage/maintenance/lost_shard.hpp"
-#include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/maintenance/upgrade_report.hpp"
 #include "storage/node_store.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
-#include "storage/tables/queries.hpp"
 
 namespace crema::commands {
 
@@ -384,7 +384,7 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   const storage::shard_set all(options.backup);
   bool is_safe_to_copy = true;
   for (const auto& shard : all_shards_in(options.backup)) {
-    if (!storage::require_readable(shard, target)) is_safe_to_copy = false;
+    if (!storage::require_readable(shard, target.sequence)) is_safe_to_copy = false;
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());

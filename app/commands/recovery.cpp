@@ -5,14 +5,14 @@
 
 #include "actors/runtime/clock.hpp"
 #include "app/commands/served_system.hpp"
-#include "base/process/process.hpp"
 #include "cluster/member/member.hpp"
+#include "core/base/process/process.hpp"
+#include "storage/backup/restore/group_offsets.hpp"
 #include "storage/journal/journal_follower.hpp"
-#include "storage/maintenance/group_offsets.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
 #include "storage/tables/history.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::commands {
 

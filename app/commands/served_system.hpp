@@ -19,10 +19,10 @@
 #include "app/commands/automatic_restore.hpp"
 #include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
-#include "base/telemetry/metrics.hpp"
-#include "base/telemetry/time_series.hpp"
-#include "base/telemetry/trace.hpp"
 #include "config/settings.hpp"
+#include "core/base/telemetry/metrics.hpp"
+#include "core/base/telemetry/time_series.hpp"
+#include "core/base/telemetry/trace.hpp"
 #include "core/ports/deployment.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "app/outbound/client.hpp"
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::drill {
 

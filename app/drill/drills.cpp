@@ -12,7 +12,7 @@
 #include "app/drill/report.hpp"
 #include "app/drill/supervision.hpp"
 #include "app/drill/workload.hpp"
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::drill {
 

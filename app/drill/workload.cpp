@@ -6,7 +6,7 @@
 #include <random>
 #include <thread>
 
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::drill {
 

@@ -4,8 +4,8 @@
 #include <set>
 
 #include <crema/sender.hpp>
-#include "base/text/program_name.hpp"
 #include "config/registry.hpp"
+#include "core/base/text/program_name.hpp"
 
 namespace crema {
 

@@ -11,7 +11,7 @@
 
 #include <crema/declaration.hpp>
 #include "app/module/module_command.hpp"
-#include "base/telemetry/duty.hpp"
+#include "core/base/telemetry/duty.hpp"
 
 namespace crema {
 

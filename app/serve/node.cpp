@@ -11,9 +11,9 @@
 
 #include "app/client/task_queue.hpp"
 #include "app/serve/running_node.hpp"
-#include "base/process/process.hpp"
-#include "base/process/watchdog.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/process/watchdog.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema {
 

@@ -12,15 +12,15 @@
 #include <nlohmann/json.hpp>
 
 #include "app/outbound/client.hpp"
-#include "base/process/process.hpp"
-#include "base/process/quarantine.hpp"
-#include "base/process/watchdog.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
-#include "base/tls/certificate_expiries.hpp"
-#include "core/health.hpp"
-#include "core/json.hpp"
-#include "core/time_zone_rules.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/process/quarantine.hpp"
+#include "core/base/process/watchdog.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/base/tls/certificate_expiries.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/health.hpp"
+#include "core/values/time_zone_rules.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
 // Read by jemalloc at startup. Returns freed memory to the OS after a second, even when idle. Requests huge pages, because queued work and

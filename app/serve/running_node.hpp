@@ -19,7 +19,7 @@
 #include "app/commands/issuer.hpp"
 #include "app/commands/served_system.hpp"
 #include "app/commands/system_catalog.hpp"
-#include "feed/event_feed.hpp"
+#include "core/feed/event_feed.hpp"
 #include "http/server.hpp"
 
 namespace crema {

@@ -13,11 +13,11 @@
 #include "app/commands/offline.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "app/serve/running_node.hpp"
-#include "base/process/crash_report.hpp"
-#include "base/process/process.hpp"
-#include "base/process/watchdog.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/process/crash_report.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/process/watchdog.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
 
 namespace crema {
 

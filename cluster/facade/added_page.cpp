@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/declaration/view_placement.hpp"
 #include "core/ports/query_port.hpp"
-#include "core/row_order.hpp"
-#include "core/view_placement.hpp"
+#include "core/queries/row_order.hpp"
 
 namespace crema::cluster {
 

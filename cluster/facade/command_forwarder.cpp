@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <utility>
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
 

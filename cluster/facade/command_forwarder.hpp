@@ -18,8 +18,8 @@
 #include "actors/runtime/clock.hpp"
 #include "cluster/facade/client_sessions.hpp"
 #include "cluster/facade/forwarded.hpp"
-#include "core/codec.hpp"
-#include "core/completion.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/messages/completion.hpp"
 #include "core/ports/system_facade.hpp"
 
 namespace crema::cluster {

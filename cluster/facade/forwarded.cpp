@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <utility>
-#include "core/codec.hpp"
-#include "core/principal_codec.hpp"
-#include "core/row_order.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/principal_codec.hpp"
+#include "core/queries/row_order.hpp"
 
 namespace crema::cluster {
 

@@ -15,9 +15,9 @@
 #include "actors/runtime/message_batch.hpp"
 #include "cluster/byte_layout.hpp"
 #include "cluster/facade/client_sessions.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/reply_codec.hpp"
 #include "core/ports/system_facade.hpp"
-#include "core/reply_codec.hpp"
 
 namespace crema::cluster {
 

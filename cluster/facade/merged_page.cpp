@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/row_order.hpp"
+#include "core/queries/row_order.hpp"
 
 namespace crema::cluster {
 

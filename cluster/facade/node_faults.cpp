@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
-#include "core/codec.hpp"
-#include "core/json.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::cluster {
 

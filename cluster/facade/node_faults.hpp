@@ -18,7 +18,7 @@
 #include <crema/result.hpp>
 #include "actors/runtime/clock.hpp"
 #include "cluster/transport/peer_transport.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "core/ports/node_fault_port.hpp"
 
 namespace crema::cluster {

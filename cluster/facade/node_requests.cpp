@@ -1,7 +1,7 @@
 #include "cluster/facade/node_requests.hpp"
 
 #include <utility>
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
 

@@ -17,7 +17,7 @@
 
 #include "actors/runtime/clock.hpp"
 #include "cluster/facade/forwarded.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "core/ports/system_facade.hpp"
 
 namespace crema::cluster {

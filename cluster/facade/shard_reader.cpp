@@ -14,16 +14,16 @@
 #include <vector>
 
 #include "actors/stored_queries.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/codec.hpp"
-#include "core/row_order.hpp"
-#include "core/virtual_view.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/queries/row_order.hpp"
+#include "core/queries/virtual_view.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/shard_map.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/history.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/shard_map.hpp"
 
 namespace crema::cluster {
 
@@ -36,7 +36,7 @@ enum class question : std::uint8_t {
   last_entry,   ///< of a table, before a key
   count,        ///< of a table's entries
   page,         ///< of a collection or a finder
-  old_numbers,  ///< storage/tables/shard_map.hpp
+  old_numbers,  ///< storage/layout/shard_map.hpp
   copy,         ///< of all, for a backup: is it made?
   piece,        ///< of that copy
   row,          ///< as `value`, if it may be read: see derived_catalog::read_row

@@ -20,7 +20,7 @@
 #include "actors/settings.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/forwarded.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {

@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "core/microservices.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/ports/system_facade.hpp"
-#include "storage/tables/shard_map.hpp"
+#include "storage/layout/shard_map.hpp"
 
 namespace crema::cluster {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/wake_batch.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/tls/certificate_expiries.hpp"
+#include "core/base/process/wake_batch.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/tls/certificate_expiries.hpp"
 
 namespace crema::cluster {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
-#include "base/telemetry/metrics.hpp"
 #include "cluster/fitness/defect_detector.hpp"
+#include "core/base/telemetry/metrics.hpp"
 
 namespace crema::cluster {
 

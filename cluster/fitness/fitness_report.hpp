@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/process/quarantine.hpp"
 #include "cluster/byte_layout.hpp"
+#include "core/base/process/quarantine.hpp"
 
 namespace crema::cluster {
 

@@ -1,6 +1,6 @@
 #include "cluster/host/actor_runner.hpp"
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema::cluster {
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::cluster {
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-#include "base/telemetry/log.hpp"
 #include "cluster/byte_layout.hpp"
 #include "cluster/consensus.hpp"
 #include "cluster/host/state_comparison.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema::cluster {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/process/assertion.hpp"
 #include "cluster/consensus.hpp"
+#include "core/base/process/assertion.hpp"
 
 namespace crema::cluster {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
-#include "base/text/program_name.hpp"
-#include "core/codec.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/process/wake_batch.hpp"
+#include "core/base/process/wake_batch.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {

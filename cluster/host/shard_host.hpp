@@ -23,12 +23,12 @@
 #include <string>
 #include <vector>
 
-#include "base/process/lifetime_guard.hpp"
-#include "base/telemetry/metrics.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/cluster_facade.hpp"
 #include "cluster/host/actor_runner.hpp"
 #include "cluster/host/shard_machine.hpp"
+#include "core/base/process/lifetime_guard.hpp"
+#include "core/base/telemetry/metrics.hpp"
 
 namespace crema::cluster {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 

@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
 #include "cluster/host/shard_machine.hpp"
 #include "cluster/transport/name_guard.hpp"
-#include "core/time_zone_rules.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/values/time_zone_rules.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::cluster {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/process/loop_pool.hpp"
+#include "core/base/process/loop_pool.hpp"
 
 namespace crema::cluster {
 

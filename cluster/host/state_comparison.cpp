@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "base/telemetry/log.hpp"
 #include "cluster/byte_layout.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster {

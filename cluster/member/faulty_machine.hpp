@@ -4,9 +4,9 @@
 #include <future>
 
 #include "actors/runtime/clock.hpp"
-#include "base/tls/certificate_expiries.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/node_faults.hpp"
+#include "core/base/tls/certificate_expiries.hpp"
 
 namespace crema::cluster {
 

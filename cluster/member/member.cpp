@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/process.hpp"
 #include "cluster/member/sharded_member.hpp"
-#include "core/microservices.hpp"
+#include "core/base/process/process.hpp"
+#include "core/declaration/microservices.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {

@@ -4,7 +4,7 @@
 
 #include "actors/reports/reports.hpp"
 #include "cluster/facade/forwarded.hpp"
-#include "core/microservices.hpp"
+#include "core/declaration/microservices.hpp"
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/tables/format.hpp"
 

@@ -61,7 +61,7 @@ class shard_member final : public member {
   const std::shared_ptr<shard_reader> reader_;
   const actors::stored_queries queries_;
   actors::stored_feed feed_;
-  actors::backups copies_;
+  storage::store_copier copies_;
   cluster_facade facade_;
 };
 

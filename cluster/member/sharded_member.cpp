@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
-#include "core/microservices.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/declaration/microservices.hpp"
 
 namespace crema::cluster {
 

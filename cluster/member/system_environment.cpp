@@ -5,7 +5,7 @@
 #include <mutex>
 #include <utility>
 
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::cluster {
 

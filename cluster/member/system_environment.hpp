@@ -2,8 +2,8 @@
 
 #include <memory>
 
-#include "base/process/loop_pool.hpp"
 #include "cluster/environment.hpp"
+#include "core/base/process/loop_pool.hpp"
 
 namespace crema::cluster {
 

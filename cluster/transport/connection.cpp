@@ -9,7 +9,7 @@
 #include <boost/asio/write.hpp>
 #include <charconv>
 #include <utility>
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
 

@@ -23,10 +23,10 @@
 #include <string>
 #include <utility>
 
-#include "base/process/process.hpp"
 #include "cluster/transport/frame.hpp"
 #include "cluster/transport/peer_transport.hpp"
-#include "core/codec.hpp"
+#include "core/base/process/process.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
 

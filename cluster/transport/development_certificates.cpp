@@ -11,7 +11,7 @@
 #include <memory>
 #include <stdexcept>
 
-#include "base/process/c_deleter.hpp"
+#include "core/base/process/c_deleter.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::cluster {

@@ -10,10 +10,10 @@
 #include <cstring>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
 #include "cluster/transport/connection.hpp"
 #include "cluster/transport/frame.hpp"
-#include "core/codec.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/store.hpp"
 

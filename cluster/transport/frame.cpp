@@ -6,7 +6,7 @@
 #include <array>
 #include <cstring>
 #include <utility>
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
 

@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "cluster/byte_layout.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
 

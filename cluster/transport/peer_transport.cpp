@@ -1,6 +1,6 @@
 // The peer transport: one `peer` per outgoing connection, a listener for incoming ones, their thread, and the multiplexing of shards.
 #include "cluster/transport/peer_transport.hpp"
-#include "base/process/backoff.hpp"
+#include "core/base/process/backoff.hpp"
 
 #include <openssl/ssl.h>
 
@@ -15,14 +15,14 @@
 #include <thread>
 #include <utility>
 
-#include "base/process/process.hpp"
-#include "base/process/wake_batch.hpp"
-#include "base/process/watched_thread.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/tls/certificates.hpp"
 #include "cluster/transport/connection.hpp"
 #include "cluster/transport/frame.hpp"
 #include "cluster/transport/name_guard.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/process/wake_batch.hpp"
+#include "core/base/process/watched_thread.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/tls/certificates.hpp"
 #include "storage/store.hpp"
 
 namespace crema::cluster {

@@ -11,10 +11,10 @@
 #include <crema/placement.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
-#include "base/telemetry/trace_context.hpp"
-#include "core/owner_claim.hpp"
+#include "core/base/telemetry/trace_context.hpp"
+#include "core/messages/owner_claim.hpp"
 #include "core/ports/caller.hpp"
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema {
 

@@ -5,7 +5,7 @@
 #include <functional>
 #include <memory>
 
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema {
 

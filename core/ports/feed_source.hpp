@@ -1,4 +1,4 @@
-// The port through which the event feed (feed/) reaches one shard: its durable events, and notes that the feed keeps in the same
+// The port through which the event feed (core/feed/) reaches one shard: its durable events, and notes that the feed keeps in the same
 // store. actors/stored_feed.* implements it.
 //
 // Thread-safe. Reads run on the caller's thread, may wait for the disk, and throw what the store throws.
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema {
 

@@ -9,7 +9,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/external/call_verdict.hpp>
-#include "base/telemetry/trace_context.hpp"
+#include "core/base/telemetry/trace_context.hpp"
 
 namespace crema {
 

@@ -13,7 +13,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include <crema/declaration.hpp>
-#include "base/telemetry/trace_context.hpp"
+#include "core/base/telemetry/trace_context.hpp"
 
 namespace crema {
 

@@ -12,7 +12,7 @@
 
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
-#include "core/backlog.hpp"
+#include "core/queries/backlog.hpp"
 
 namespace crema {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema {
 

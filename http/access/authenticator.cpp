@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/extension/session_store.hpp"
 #include "http/message/forwarded.hpp"

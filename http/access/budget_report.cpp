@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema::http {
 

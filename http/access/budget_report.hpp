@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/telemetry/metrics.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "http/access/fair_shares.hpp"
 
 namespace crema::http {

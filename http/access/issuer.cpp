@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/telemetry/log.hpp"
-#include "core/json.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/json.hpp"
 #include "http/identity/digest.hpp"
 #include "http/identity/principal.hpp"
 

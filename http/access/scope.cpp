@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <crema/sender.hpp>
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::http {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "core/owner_claim.hpp"
+#include "core/messages/owner_claim.hpp"
 #include "http/identity/principal.hpp"
 
 namespace crema::http {

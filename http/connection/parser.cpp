@@ -4,7 +4,7 @@
 #include <boost/beast/http/error.hpp>
 #include <utility>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {

@@ -4,7 +4,7 @@
 #include <latch>
 #include <utility>
 
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::http {
 

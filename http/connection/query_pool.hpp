@@ -1,6 +1,6 @@
 // Threads for work that must not run on an I/O thread, and their queue. A new query that would wait too long is refused at once
-// (core/admission_control.hpp). Work that continues a request does not wait behind new queries: the two kinds take turns, so that long
-// exports cannot starve queries either. Thread-safe.
+// (core/messages/admission_control.hpp). Work that continues a request does not wait behind new queries: the two kinds take turns, so that
+// long exports cannot starve queries either. Thread-safe.
 #pragma once
 
 #include <boost/asio/thread_pool.hpp>
@@ -10,7 +10,7 @@
 #include <functional>
 #include <mutex>
 
-#include "core/admission_control.hpp"
+#include "core/messages/admission_control.hpp"
 
 namespace crema::http {
 

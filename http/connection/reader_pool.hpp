@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "base/process/worker_pool.hpp"
+#include "core/base/process/worker_pool.hpp"
 #include "http/handlers/router.hpp"
 
 namespace crema::http {

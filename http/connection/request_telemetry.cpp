@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <crema/sender.hpp>
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema::http {
 

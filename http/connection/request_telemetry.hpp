@@ -11,7 +11,7 @@
 #include <span>
 #include <string>
 
-#include "base/telemetry/metrics.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "http/handlers/router.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/message/forwarded.hpp"

@@ -5,8 +5,8 @@
 #include <ctime>
 #include <variant>
 
-#include "base/telemetry/log.hpp"
-#include "base/text/text.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/text.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/message/forwarded.hpp"
 #include "http/settings.hpp"

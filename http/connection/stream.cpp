@@ -3,8 +3,8 @@
 #include <cstdio>
 #include <variant>
 
-#include "base/telemetry/log.hpp"
-#include "core/json.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/json.hpp"
 #include "http/connection/session.hpp"
 #include "http/resources/feed.hpp"
 

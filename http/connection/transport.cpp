@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/tls/certificates.hpp"
+#include "core/base/tls/certificates.hpp"
 
 namespace crema::http {
 

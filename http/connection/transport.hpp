@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-#include "base/tls/certificates.hpp"
+#include "core/base/tls/certificates.hpp"
 #include "core/ports/caller.hpp"
 #include "http/connection/engine.hpp"
 #include "http/settings.hpp"

@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "core/completion.hpp"
+#include "core/messages/completion.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {

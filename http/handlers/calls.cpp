@@ -1,7 +1,7 @@
 // /actuator/calls: operators resolve and resume the calls to external services. The site is that of one shard.
 #include <nlohmann/json.hpp>
 
-#include "core/entry_id.hpp"
+#include "core/queries/entry_id.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {

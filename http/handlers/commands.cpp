@@ -6,9 +6,9 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-#include "base/text/text.hpp"
-#include "core/customer_principal.hpp"
-#include "core/idempotency.hpp"
+#include "core/base/text/text.hpp"
+#include "core/messages/customer_principal.hpp"
+#include "core/messages/idempotency.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"

@@ -4,10 +4,10 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/text/text.hpp"
-#include "core/forgotten.hpp"
-#include "feed/batches.hpp"
-#include "feed/event_feed.hpp"
+#include "core/base/text/text.hpp"
+#include "core/feed/batches.hpp"
+#include "core/feed/event_feed.hpp"
+#include "core/messages/forgotten.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"

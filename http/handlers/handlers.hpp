@@ -12,7 +12,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/handlers/router.hpp"
 #include "http/message/problem.hpp"

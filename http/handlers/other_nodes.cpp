@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/process/process.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/entry_id.hpp"
-#include "core/json.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/entry_id.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/merged_reports.hpp"
 #include "http/handlers/partial_change.hpp"

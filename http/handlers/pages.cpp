@@ -1,7 +1,7 @@
 #include "http/handlers/pages.hpp"
 
-#include "base/text/program_name.hpp"
-#include "core/currency_codes.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/values/currency_codes.hpp"
 #include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
 

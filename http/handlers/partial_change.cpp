@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::http {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/completion.hpp"
+#include "core/messages/completion.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/message/problem.hpp"
 

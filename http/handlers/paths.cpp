@@ -7,12 +7,12 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/declaration.hpp>
-#include "base/process/watchdog.hpp"
-#include "base/tls/certificate_expiries.hpp"
-#include "core/health.hpp"
-#include "core/json.hpp"
-#include "core/permissions.hpp"
-#include "core/time_zone_rules.hpp"
+#include "core/base/process/watchdog.hpp"
+#include "core/base/tls/certificate_expiries.hpp"
+#include "core/declaration/permissions.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/health.hpp"
+#include "core/values/time_zone_rules.hpp"
 #include "http/access/budget_report.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"

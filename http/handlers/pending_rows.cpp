@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "http/resources/rows.hpp"
 
 namespace crema::http {

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include <crema/calendar.hpp>
-#include "base/text/text.hpp"
-#include "core/json.hpp"
-#include "core/row_order.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/row_order.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/csv_format.hpp"

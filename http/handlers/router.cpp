@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "base/text/text.hpp"
-#include "core/health.hpp"
-#include "core/microservices.hpp"
-#include "core/row_lookup.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/queries/health.hpp"
+#include "core/queries/row_lookup.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
 

@@ -20,9 +20,9 @@
 #include <variant>
 #include <vector>
 
-#include "base/telemetry/time_series.hpp"
-#include "base/telemetry/trace.hpp"
-#include "core/json.hpp"
+#include "core/base/telemetry/time_series.hpp"
+#include "core/base/telemetry/trace.hpp"
+#include "core/encoding/json.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/issuer.hpp"

@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
-#include "base/process/step.hpp"
-#include "base/telemetry/log.hpp"
-#include "base/text/text.hpp"
-#include "core/addressing.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/text/text.hpp"
+#include "core/messages/addressing.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {

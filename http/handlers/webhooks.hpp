@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "base/telemetry/metrics.hpp"
+#include "core/base/telemetry/metrics.hpp"
 #include "http/message/message.hpp"
 #include "http/resources/routes.hpp"
 

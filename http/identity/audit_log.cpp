@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <system_error>
 
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "http/identity/digest.hpp"
 
 namespace crema::identity {

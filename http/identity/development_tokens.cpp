@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "base/process/c_deleter.hpp"
-#include "core/json.hpp"
+#include "core/base/process/c_deleter.hpp"
+#include "core/encoding/json.hpp"
 #include "http/identity/digest.hpp"
 #include "http/identity/settings.hpp"
 #include "storage/kv/directory/durable_file.hpp"

@@ -6,7 +6,7 @@
 #include <array>
 #include <stdexcept>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::identity {
 

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "base/text/program_name.hpp"
-#include "core/json.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/json.hpp"
 #include "http/identity/digest.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 

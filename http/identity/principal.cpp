@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::identity {
 

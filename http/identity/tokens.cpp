@@ -12,8 +12,8 @@
 #include <optional>
 #include <stdexcept>
 
-#include "base/process/c_deleter.hpp"
-#include "core/json.hpp"
+#include "core/base/process/c_deleter.hpp"
+#include "core/encoding/json.hpp"
 #include "http/identity/digest.hpp"
 
 namespace crema::identity {

@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::http {
 

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <cstdint>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::http {
 

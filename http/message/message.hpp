@@ -12,9 +12,9 @@
 
 #include <crema/external/http_message.hpp>
 #include <crema/record.hpp>
-#include "base/telemetry/trace_context.hpp"
-#include "core/json.hpp"
-#include "core/stored.hpp"
+#include "core/base/telemetry/trace_context.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/stored.hpp"
 #include "http/message/client_id.hpp"
 #include "http/message/version_scope.hpp"
 

@@ -4,8 +4,8 @@
 #include <array>
 
 #include <crema/text.hpp>
-#include "base/text/text.hpp"
-#include "core/json.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {

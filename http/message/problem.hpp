@@ -10,7 +10,7 @@
 #include <vector>
 
 #include <crema/result.hpp>
-#include "core/completion.hpp"
+#include "core/messages/completion.hpp"
 #include "http/message/message.hpp"
 
 namespace crema::http {

@@ -8,7 +8,7 @@
 #include <memory>
 #include <stdexcept>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

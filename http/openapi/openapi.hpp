@@ -6,7 +6,7 @@
 #include <string>
 
 #include <crema/declaration.hpp>
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "http/resources/routes.hpp"
 #include "http/settings.hpp"
 

@@ -3,9 +3,9 @@
 #include <cctype>
 
 #include <crema/sender.hpp>
-#include "base/telemetry/time_series.hpp"
-#include "core/backlog.hpp"
-#include "core/forgotten.hpp"
+#include "core/base/telemetry/time_series.hpp"
+#include "core/messages/forgotten.hpp"
+#include "core/queries/backlog.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"

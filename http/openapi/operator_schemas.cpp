@@ -1,5 +1,5 @@
 // OpenAPI response schemas of the operator endpoints. The console's types are generated from them, so they list every field.
-#include "base/telemetry/time_series.hpp"
+#include "core/base/telemetry/time_series.hpp"
 #include "http/openapi/openapi_parts.hpp"
 
 namespace crema::http::openapi {

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/flat_table.hpp"
-#include "core/json.hpp"
-#include "core/stored.hpp"
+#include "core/encoding/flat_table.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema::http {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/text/text.hpp"
-#include "core/json.hpp"
-#include "core/principal_codec.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
+#include "core/encoding/principal_codec.hpp"
 
 namespace crema::http {
 

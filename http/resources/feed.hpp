@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "core/ports/query_port.hpp"
 
 namespace crema::http {

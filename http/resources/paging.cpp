@@ -4,9 +4,9 @@
 #include <array>
 
 #include <crema/calendar.hpp>
-#include "base/text/text.hpp"
-#include "core/json.hpp"
-#include "core/row_order.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/row_order.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {

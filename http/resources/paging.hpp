@@ -10,7 +10,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 #include "http/message/message.hpp"
 
 namespace crema::http {

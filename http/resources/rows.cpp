@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/process/step.hpp"
-#include "base/text/text.hpp"
-#include "core/json.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::http {
 

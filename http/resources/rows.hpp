@@ -10,9 +10,9 @@
 #include <vector>
 
 #include <crema/result.hpp>
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "core/ports/query_port.hpp"
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 #include "http/resources/paging.hpp"
 #include "http/resources/routes.hpp"
 
@@ -57,7 +57,7 @@ std::string search_body(const resource_entry& entry, std::string_view base);
 /// GET / and GET /profile; `path` is "" or "/profile".
 std::string links_body(const route_table& table, std::string_view base, std::string_view path);
 
-/// Evaluates an author's predicate on the row, in a step (base/process/step.hpp). `name`: of the predicate or its action.
+/// Evaluates an author's predicate on the row, in a step (core/base/process/step.hpp). `name`: of the predicate or its action.
 bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name,
                const std::function<bool(const void* state)>& predicate);
 

@@ -4,8 +4,8 @@
 #include <future>
 #include <iostream>
 
-#include "base/process/process.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "modules/devices/device.hpp"
 #include "modules/devices/device_sessions.hpp"
 

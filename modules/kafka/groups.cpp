@@ -1,10 +1,10 @@
-// Kafka's requests about groups, as calls of the coordinator (feed/group.hpp).
+// Kafka's requests about groups, as calls of the coordinator (core/feed/group.hpp).
 #include <strings.h>
 
 #include <algorithm>
 #include <set>
 
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 #include "modules/kafka/requests.hpp"
 
 namespace crema::kafka {

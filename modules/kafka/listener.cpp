@@ -3,8 +3,8 @@
 #include <boost/asio/post.hpp>
 #include <set>
 
-#include "base/process/process.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "http/access/scope.hpp"
 #include "http/connection/payer.hpp"
 #include "http/connection/transport.hpp"

@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#include "feed/event_feed.hpp"
+#include "core/feed/event_feed.hpp"
 #include "http/server.hpp"
 #include "modules/kafka/settings.hpp"
 

@@ -4,8 +4,8 @@
 #include <array>
 #include <charconv>
 
-#include "base/text/text.hpp"
-#include "core/codec.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/codec.hpp"
 #include "http/message/representation.hpp"
 #include "http/resources/feed.hpp"
 #include "modules/kafka/codec/crema_kafka.h"

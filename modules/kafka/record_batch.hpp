@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "feed/topics.hpp"
+#include "core/feed/topics.hpp"
 #include "modules/kafka/settings.hpp"
 
 namespace crema::kafka {

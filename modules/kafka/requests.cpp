@@ -4,7 +4,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "http/access/scope.hpp"
 #include "http/identity/principal.hpp"
 #include "modules/kafka/codec/crema_kafka.h"

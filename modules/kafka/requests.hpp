@@ -11,7 +11,7 @@
 #include <vector>
 
 #include <crema/result.hpp>
-#include "feed/event_feed.hpp"
+#include "core/feed/event_feed.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/identity/audit_log.hpp"
 #include "modules/kafka/settings.hpp"

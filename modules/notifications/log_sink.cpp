@@ -3,7 +3,7 @@
 #include <functional>
 #include <utility>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 
 namespace crema::notifications {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "app/outbound/client.hpp"
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "core/ports/notification_sink.hpp"
 
 namespace crema::notifications {

@@ -6,7 +6,7 @@
 
 #include <crema/external/signature.hpp>
 #include <crema/text.hpp>
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 #include "modules/notifications/report_to.hpp"
 
 namespace crema::notifications {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include <crema/external/signature.hpp>
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "modules/notifications/report_to.hpp"
 
 namespace crema::notifications {

@@ -10,9 +10,9 @@
 #include <random>
 #include <utility>
 
-#include "base/process/backoff.hpp"
-#include "base/telemetry/log.hpp"
-#include "core/json.hpp"
+#include "core/base/process/backoff.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::otlp {
 

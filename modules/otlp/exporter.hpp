@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "app/outbound/client.hpp"
-#include "base/telemetry/duty.hpp"
-#include "base/telemetry/metrics.hpp"
-#include "base/telemetry/trace.hpp"
+#include "core/base/telemetry/duty.hpp"
+#include "core/base/telemetry/metrics.hpp"
+#include "core/base/telemetry/trace.hpp"
 
 namespace crema::otlp {
 

@@ -1,7 +1,7 @@
 #include "app/module/node_module.hpp"
-#include "base/process/process.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
+#include "core/base/process/process.hpp"
 #include "core/ports/system_facade.hpp"
 #include "modules/otlp/exporter.hpp"
 

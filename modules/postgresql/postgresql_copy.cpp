@@ -21,10 +21,10 @@
 
 #include <crema/declaration.hpp>
 #include <crema/money.hpp>
-#include "base/text/text.hpp"
-#include "core/derived_definition.hpp"
-#include "core/json.hpp"
-#include "core/nested.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/derived_definition.hpp"
+#include "core/encoding/json.hpp"
+#include "core/values/nested.hpp"
 
 namespace crema::postgresql {
 

@@ -8,10 +8,10 @@
 #include <new>
 #include <set>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 #include "storage/backup/end_marker.hpp"
-#include "storage/journal/record.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::storage {
 

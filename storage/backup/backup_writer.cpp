@@ -4,18 +4,18 @@
 #include <fstream>
 #include <numeric>
 
-#include "base/process/assertion.hpp"
-#include "base/text/text.hpp"
+#include "core/base/process/assertion.hpp"
+#include "core/base/text/text.hpp"
 #include "storage/backup/data_copy.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/for_each_key.hpp"
 #include "storage/backup/scratch_directory.hpp"
-#include "storage/journal/record.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

@@ -6,9 +6,9 @@
 
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/stored_history.hpp"
-#include "storage/journal/record.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/layout/record.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"

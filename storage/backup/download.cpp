@@ -7,18 +7,18 @@
 #include <fstream>
 #include <sstream>
 
-#include "base/text/text.hpp"
-#include "core/json.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/for_each_key.hpp"
 #include "storage/backup/writer_conflict.hpp"
-#include "storage/journal/record.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
 #include "storage/maintenance/progress_meter.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/queries.hpp"
 
 namespace crema::storage {
 

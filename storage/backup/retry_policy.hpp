@@ -3,7 +3,7 @@
 #include <chrono>
 #include <functional>
 
-#include "base/process/backoff.hpp"
+#include "core/base/process/backoff.hpp"
 #include "storage/backup/object_store.hpp"
 
 namespace crema::storage {

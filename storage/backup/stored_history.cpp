@@ -4,11 +4,11 @@
 #include <limits>
 #include <set>
 
-#include "base/text/text.hpp"
-#include "core/json.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

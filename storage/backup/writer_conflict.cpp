@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::storage {
 

@@ -4,9 +4,9 @@
 #include <charconv>
 #include <sstream>
 
-#include "base/text/text.hpp"
-#include "core/nested.hpp"
-#include "core/wire.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/wire.hpp"
+#include "core/values/nested.hpp"
 #include "storage/erasure/person_digest.hpp"
 
 namespace crema::storage {

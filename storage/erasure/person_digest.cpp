@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/customer_principal.hpp"
-#include "storage/journal/record.hpp"
+#include "core/messages/customer_principal.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::storage {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/nested.hpp"
+#include "core/values/nested.hpp"
 #include "storage/erasure/person_digest.hpp"
 #include "storage/erasure/personal_data.hpp"
 

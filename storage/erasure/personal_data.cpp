@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/text/text.hpp"
-#include "core/customer_principal.hpp"
-#include "core/microservices.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/messages/customer_principal.hpp"
 #include "storage/erasure/person_digest.hpp"
 
 namespace crema::storage {

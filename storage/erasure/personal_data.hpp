@@ -12,7 +12,7 @@
 #include <utility>
 
 #include <crema/text.hpp>
-#include "core/nested.hpp"
+#include "core/values/nested.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/erasure/journal_scan.hpp"
 

@@ -5,7 +5,7 @@
 #include <sstream>
 #include <utility>
 
-#include "base/process/step.hpp"
+#include "core/base/process/step.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"

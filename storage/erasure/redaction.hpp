@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "storage/erasure/personal_data.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::storage {
 

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

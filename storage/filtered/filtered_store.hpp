@@ -1,7 +1,7 @@
 // Wraps a store with a Bloom filter that rules out absent index keys without a read (docs/adr/0003).
 //
 // New aggregates and rows are looked up by key or finder too, and each such miss descends the tree of a large table. The filter holds the
-// index key groups (storage/tables/layout: index_group) that may exist. Each transaction adds its groups before it commits. Existing groups
+// index key groups (storage/layout/layout: index_group) that may exist. Each transaction adds its groups before it commits. Existing groups
 // are loaded when the store opens; until that finishes, the result is "maybe". Erased keys stay in the filter until the next open.
 // Threads: see storage/store.hpp.
 #pragma once

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/journal/record.hpp"
+#include "storage/layout/record.hpp"
 
 namespace crema::storage {
 

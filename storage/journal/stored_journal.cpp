@@ -8,9 +8,9 @@
 #include <tuple>
 #include <utility>
 
-#include "base/text/program_name.hpp"
-#include "core/codec.hpp"
-#include "storage/tables/schedule_marks.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/schedule_marks.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

@@ -14,10 +14,10 @@
 #include <string_view>
 #include <vector>
 
-#include "core/codec.hpp"
-#include "storage/journal/record.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

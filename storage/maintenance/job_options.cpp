@@ -3,8 +3,8 @@
 #include <chrono>
 #include <iostream>
 
-#include "base/text/program_name.hpp"
-#include "base/text/time_left.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/base/text/time_left.hpp"
 
 namespace crema::storage {
 

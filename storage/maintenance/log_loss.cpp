@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/kv/logged/logged_store.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

@@ -1,6 +1,6 @@
 #include "storage/maintenance/page_damage.hpp"
 
-#include "base/text/program_name.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 
 namespace crema::storage {
@@ -36,11 +36,11 @@ verify_report report_of(const page_report& pages) {
   return report;
 }
 
-bool require_readable(const std::filesystem::path& backup, const restore_target& target) {
+bool require_readable(const std::filesystem::path& backup, std::optional<std::uint64_t> last_offset) {
   const auto pages = inspect_pages(backup);
   if (!pages || (can_begin(*pages) && !pages->is_damaged(table::journal))) return pages && pages->is_safe_to_copy();
   const auto last = last_before_damage(*pages);
-  if (last > 0 && target.sequence && *target.sequence <= last) return false;
+  if (last > 0 && last_offset && *last_offset <= last) return false;
   throw storage_error(storage_errc::corrupt,
                       "The journal in " + backup.string() + " is damaged: " + pages->faults.front() + " " +
                           (last > 0 ? "Restore the data before the damage with --to " + std::to_string(last) + ", or from another backup."

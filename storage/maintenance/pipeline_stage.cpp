@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/process/process.hpp"
+#include "core/base/process/process.hpp"
 
 namespace crema::storage {
 

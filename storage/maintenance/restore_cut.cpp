@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "storage/maintenance/maintenance.hpp"
 
 namespace crema::storage {

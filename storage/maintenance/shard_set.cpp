@@ -1,9 +1,9 @@
 #include "storage/maintenance/shard_set.hpp"
 
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/queries.hpp"
 
 namespace crema::storage {
 

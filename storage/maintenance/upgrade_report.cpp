@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/book_sums.hpp"
+#include "core/queries/book_sums.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/verify_parts.hpp"

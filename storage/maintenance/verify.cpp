@@ -9,18 +9,18 @@
 #include <map>
 #include <set>
 
-#include "base/text/program_name.hpp"
-#include "core/book_sums.hpp"
-#include "core/codec.hpp"
-#include "core/json.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/book_sums.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/schedule_marks.hpp"
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/record_batch.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
-#include "storage/tables/schedule_marks.hpp"
 #include "storage/tables/stored_books.hpp"
 
 namespace crema::storage {

@@ -4,8 +4,8 @@
 // and one scan adds up those that are stored. Entries are looked up only if the sums differ.
 #include <algorithm>
 
+#include "storage/layout/layout.hpp"
 #include "storage/maintenance/verify_parts.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-#include "core/book_sums.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/queries/book_sums.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/states/row_differences.hpp"
 #include "storage/tables/derived_catalog.hpp"

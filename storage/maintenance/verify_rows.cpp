@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/states/refold.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

@@ -5,11 +5,11 @@
 #include <set>
 #include <stdexcept>
 
+#include "storage/layout/implicit_entry.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/maintenance/spill_memory.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/implicit_entry.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
 
 namespace crema::storage {

@@ -2,8 +2,8 @@
 
 #include <stdexcept>
 
-#include "base/process/step.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/write_set.hpp"
 

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::storage {
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/json.hpp"
-#include "core/nested.hpp"
+#include "core/encoding/json.hpp"
+#include "core/values/nested.hpp"
 
 namespace crema::storage {
 

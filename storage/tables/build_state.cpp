@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::storage {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/codec.hpp"
-#include "core/derived_definition.hpp"
+#include "core/declaration/derived_definition.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/states/refold.hpp"
 

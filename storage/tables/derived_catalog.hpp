@@ -11,8 +11,8 @@
 
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
+#include "storage/layout/layout.hpp"
 #include "storage/tables/build_state.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

@@ -4,14 +4,14 @@
 #include <string>
 #include <vector>
 
-#include "base/text/program_name.hpp"
-#include "base/text/text.hpp"
-#include "core/microservices.hpp"
-#include "core/nested.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/values/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/history.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {

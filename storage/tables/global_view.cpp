@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "core/nested.hpp"
+#include "core/values/nested.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::storage {

@@ -4,12 +4,12 @@
 #include <optional>
 #include <vector>
 
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 #include "core/ports/feed_source.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/logged/logged_store.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/tables/restore_marks.hpp"
 
 namespace crema::storage {

@@ -7,14 +7,14 @@
 #include <stdexcept>
 #include <utility>
 
-#include "base/process/step.hpp"
-#include "base/text/program_name.hpp"
-#include "core/codec.hpp"
+#include "core/base/process/step.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/implicit_entry.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/used_numbers.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/implicit_entry.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/used_numbers.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "core/codec.hpp"
-#include "storage/journal/record.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/record.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -36,7 +36,7 @@ struct view_failure : std::runtime_error {
 /// Whether the store as a whole failed, or a read expired. That is no view_failure.
 bool is_store_failure(const std::exception& e) noexcept;
 
-/// Applies one event of the record to a view, in a step (base/process/step.hpp).
+/// Applies one event of the record to a view, in a step (core/base/process/step.hpp).
 void project(const view_declaration& view, const projection_declaration& projection, row_store& rows, const journal_record& r,
              std::size_t event);
 

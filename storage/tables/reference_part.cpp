@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/states/refold.hpp"
 #include "storage/tables/build_state.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

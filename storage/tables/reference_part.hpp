@@ -10,7 +10,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "core/stored.hpp"
+#include "core/queries/stored.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

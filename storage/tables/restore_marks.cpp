@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/microservices.hpp"
+#include "core/declaration/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/schedule_marks.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
-#include "storage/tables/schedule_marks.hpp"
 
 namespace crema::storage {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

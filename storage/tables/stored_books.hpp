@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "core/book_sums.hpp"
+#include "core/queries/book_sums.hpp"
+#include "storage/layout/shard_map.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/shard_map.hpp"
 
 namespace crema::storage {
 

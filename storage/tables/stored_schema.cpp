@@ -4,11 +4,11 @@
 #include <map>
 #include <set>
 
-#include "base/text/program_name.hpp"
-#include "core/schema.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/declaration/schema.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage {
 

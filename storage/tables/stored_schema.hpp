@@ -1,5 +1,5 @@
 // The declaration that a shard's data were last written under (table `schemas`), and whether another one is compatible with them. The rules
-// are in core/schema.hpp. Format: docs/formats/tables.md.
+// are in core/declaration/schema.hpp. Format: docs/formats/tables.md.
 #pragma once
 
 #include <cstdint>

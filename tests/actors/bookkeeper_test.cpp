@@ -4,9 +4,9 @@
 
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/tables/layout.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/support/damaged_store.hpp"

@@ -3,10 +3,10 @@
 
 #include <map>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/tables/projection.hpp"
-#include "storage/tables/queries.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::testing {

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "storage/backup/restore/restore.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "tests/actors/books.hpp"

@@ -5,7 +5,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
-#include "storage/journal/causal_tree.hpp"
+#include "storage/queries/causal_tree.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/scenarios.hpp"
 

@@ -4,7 +4,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/order.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"
 #include "tests/support/damaged_store.hpp"

@@ -2,8 +2,8 @@
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/codec.hpp"
-#include "storage/tables/layout.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::entity_test {

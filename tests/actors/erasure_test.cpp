@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/system_builder.hpp>
-#include "core/customer_principal.hpp"
+#include "core/messages/customer_principal.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"

@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/kv/memory/memory_store.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::inbox_test {

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <queue>
 
-#include "testkit/seeds.hpp"
+#include "app/testkit/seeds.hpp"
 #include "tests/actors/carrier.hpp"
 #include "tests/actors/scenarios.hpp"
 #include "tests/support/leaving_caller.hpp"

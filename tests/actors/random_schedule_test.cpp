@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <random>
 
-#include "testkit/seeds.hpp"
+#include "app/testkit/seeds.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::random_schedule_test {

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "base/process/backoff.hpp"
+#include "core/base/process/backoff.hpp"
 
 namespace crema::actors::restart_policy_test {
 

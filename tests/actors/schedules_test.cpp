@@ -2,8 +2,8 @@
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 
-#include "core/json.hpp"
-#include "storage/tables/schedule_marks.hpp"
+#include "core/encoding/json.hpp"
+#include "storage/layout/schedule_marks.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "app/testkit/virtual_node.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
-#include "testkit/virtual_node.hpp"
 
 namespace crema::testing {
 

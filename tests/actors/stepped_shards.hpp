@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/maintenance/maintenance.hpp"
+#include "storage/backup/restore/restore.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/support/forget_offline.hpp"
 

@@ -14,16 +14,16 @@
 #include <crema/system_builder.hpp>
 #include "actors/node.hpp"
 #include "actors/supervision/services.hpp"
-#include "base/process/watchdog.hpp"
+#include "app/testkit/disk/temporary_directory.hpp"
+#include "app/testkit/rules/map_rows.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/sale.hpp"
+#include "core/base/process/watchdog.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/node_store.hpp"
-#include "testkit/disk/temporary_directory.hpp"
-#include "testkit/rules/map_rows.hpp"
 
 namespace crema::threads_test {
 

@@ -1,7 +1,7 @@
 // The operator's report of pending steps and durable messages, each with its reason and age.
 #include <nlohmann/json.hpp>
 
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/patient_asker.hpp"

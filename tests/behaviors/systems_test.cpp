@@ -13,8 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/codec.hpp"
-#include "core/json.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::systems_test {
 

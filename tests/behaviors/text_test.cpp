@@ -3,7 +3,7 @@
 #include <string>
 
 #include <crema/text.hpp>
-#include "base/text/text.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::text_test {
 

@@ -4,7 +4,6 @@
 
 #include <catch2/catch.hpp>
 
-#include "base/text/text.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "cluster/fitness/fitness_report.hpp"
 #include "cluster/host/host_messages.hpp"
@@ -12,7 +11,8 @@
 #include "cluster/host/state_comparison.hpp"
 #include "cluster/replica.hpp"
 #include "cluster/transport/frame.hpp"
-#include "core/codec.hpp"
+#include "core/base/text/text.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster::byte_layout_test {

@@ -5,7 +5,7 @@
 #include <deque>
 #include <map>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
 #include "tests/support/leaving_caller.hpp"

@@ -1,7 +1,7 @@
 // Replicas agree despite failures of connections, disks and processes.
 #include <catch2/catch.hpp>
 
-#include "testkit/seeds.hpp"
+#include "app/testkit/seeds.hpp"
 #include "tests/cluster/simulated_shard.hpp"
 
 namespace crema::consensus_simulation_test {

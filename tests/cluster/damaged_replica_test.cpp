@@ -2,11 +2,11 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
+#include "app/testkit/disk/faulty_disk.hpp"
+#include "app/testkit/disk/temporary_directory.hpp"
 #include "cluster/member/member.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/write_set.hpp"
-#include "testkit/disk/faulty_disk.hpp"
-#include "testkit/disk/temporary_directory.hpp"
 #include "tests/cluster/small_store.hpp"
 
 namespace crema::cluster::damaged_replica_test {

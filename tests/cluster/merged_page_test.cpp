@@ -8,10 +8,10 @@
 #include <set>
 
 #include <crema/system_builder.hpp>
-#include "core/row_order.hpp"
+#include "core/queries/row_order.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
-#include "storage/tables/queries.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster::merged_page_test {

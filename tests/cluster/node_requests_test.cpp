@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "tests/support/hand_clock.hpp"
 
 namespace crema::cluster::node_requests_test {

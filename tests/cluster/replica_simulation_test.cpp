@@ -1,7 +1,7 @@
 // Replicas with real logs and states, under failures of connections, processes and power.
 #include <catch2/catch.hpp>
 
-#include "testkit/seeds.hpp"
+#include "app/testkit/seeds.hpp"
 #include "tests/cluster/simulated_replicas.hpp"
 
 namespace crema::replica_simulation_test {

@@ -6,16 +6,16 @@
 #include <chrono>
 #include <future>
 
-#include "base/process/wake_batch.hpp"
+#include "app/testkit/disk/temporary_directory.hpp"
+#include "app/testkit/rng.hpp"
 #include "cluster/member/system_environment.hpp"
-#include "core/codec.hpp"
+#include "core/base/process/wake_batch.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
-#include "testkit/disk/temporary_directory.hpp"
-#include "testkit/rng.hpp"
 #include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
 

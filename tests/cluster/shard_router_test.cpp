@@ -6,7 +6,7 @@
 
 #include "cluster/facade/node_requests.hpp"
 #include "storage/kv/memory/memory_store.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"

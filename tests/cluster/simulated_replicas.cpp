@@ -9,16 +9,16 @@
 #include <stdexcept>
 #include <utility>
 
+#include "app/testkit/disk/scratch_disk.hpp"
+#include "app/testkit/rng.hpp"
+#include "app/testkit/simulated_network.hpp"
 #include "cluster/replica.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/node_store.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/write_set.hpp"
-#include "testkit/disk/scratch_disk.hpp"
-#include "testkit/rng.hpp"
-#include "testkit/simulated_network.hpp"
 #include "tests/cluster/small_store.hpp"
 
 namespace crema::testing {

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "app/testkit/rng.hpp"
+#include "app/testkit/simulated_network.hpp"
 #include "cluster/consensus.hpp"
-#include "testkit/rng.hpp"
-#include "testkit/simulated_network.hpp"
 
 namespace crema::testing {
 

@@ -1,8 +1,8 @@
 // Due times of cron expressions, on the days when clocks change too; and the settings of a schedule.
 #include <catch2/catch.hpp>
 
-#include "base/calendar/cron_calendar.hpp"
-#include "core/json.hpp"
+#include "core/base/calendar/cron_calendar.hpp"
+#include "core/encoding/json.hpp"
 #include "tests/config/fixture.hpp"
 
 namespace crema::cron_test {

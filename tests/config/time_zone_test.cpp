@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "config/registry.hpp"
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 
 namespace crema::config::time_zone_test {
 

@@ -5,11 +5,11 @@
 #include <string>
 #include <string_view>
 
-#include "core/codec.hpp"
-#include "storage/journal/record.hpp"
+#include "core/encoding/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/packed/packed_store.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/nested/baskets.hpp"
 #include "tests/support/systems.hpp"

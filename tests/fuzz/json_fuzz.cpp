@@ -4,8 +4,8 @@
 #include <string>
 #include <variant>
 
-#include "core/codec.hpp"
-#include "core/json.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/json.hpp"
 #include "http/handlers/handlers.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/nested/baskets.hpp"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "modules/kafka/requests.hpp"
-#include "tests/feed/listed_source.hpp"
+#include "tests/core/feed/listed_source.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/http/fake_facade.hpp"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "cluster/transport/frame.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "tests/fuzz/require.hpp"
 
 using namespace crema;

@@ -14,7 +14,7 @@
 
 #include <crema/system_builder.hpp>
 #include "core/ports/system_facade.hpp"
-#include "core/row_order.hpp"
+#include "core/queries/row_order.hpp"
 
 namespace fake {
 

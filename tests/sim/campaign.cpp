@@ -7,8 +7,8 @@
 #include <set>
 #include <stdexcept>
 
+#include "app/testkit/sim/shrink.hpp"
 #include "examples/cafe/tests/workload.hpp"
-#include "testkit/sim/shrink.hpp"
 #include "tests/sim/backup.hpp"
 #include "tests/sim/isolation.hpp"
 #include "tests/sim/liveness.hpp"

@@ -6,7 +6,7 @@
 #include <ostream>
 #include <string>
 
-#include "testkit/sim/simulation.hpp"
+#include "app/testkit/sim/simulation.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::sim {

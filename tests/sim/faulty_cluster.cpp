@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "storage/kv/directory/durable_file.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::sim {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <vector>
 
-#include "testkit/sim/cluster/simulated_cluster.hpp"
+#include "app/testkit/sim/cluster/simulated_cluster.hpp"
 #include "tests/sim/shards.hpp"
 
 namespace crema::sim {

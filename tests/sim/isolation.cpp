@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "testkit/sim/asked.hpp"
-#include "testkit/sim/sites/site.hpp"
+#include "app/testkit/sim/asked.hpp"
+#include "app/testkit/sim/sites/site.hpp"
 
 namespace crema::sim {
 

@@ -5,7 +5,7 @@
 #include <iostream>
 #include <optional>
 
-#include "base/telemetry/log.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "tests/sim/campaign.hpp"
 #include "tests/sim/shards.hpp"
 

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "core/microservices.hpp"
-#include "testkit/sim/asked.hpp"
-#include "testkit/sim/checks.hpp"
-#include "testkit/sim/simulation.hpp"
-#include "testkit/sim/sites/site.hpp"
+#include "app/testkit/sim/asked.hpp"
+#include "app/testkit/sim/checks.hpp"
+#include "app/testkit/sim/simulation.hpp"
+#include "app/testkit/sim/sites/site.hpp"
+#include "core/declaration/microservices.hpp"
 
 namespace crema::sim {
 

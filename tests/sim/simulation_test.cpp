@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 #include <sstream>
 
-#include "storage/tables/layout.hpp"
-#include "testkit/sim/shrink.hpp"
+#include "app/testkit/sim/shrink.hpp"
+#include "storage/layout/layout.hpp"
 #include "tests/sim/campaign.hpp"
 
 namespace crema::sim::simulation_test {

@@ -13,8 +13,8 @@
 #include <crema/system_builder.hpp>
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/memory/memory_store.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/layout.hpp"
 #include "storage/tables/projection.hpp"
 
 namespace small {

@@ -215,18 +215,18 @@ function(crema_public name)
   set_target_properties(crema_public_${name} PROPERTIES INTERFACE_LINK_LIBRARIES_DIRECT "${ARGN}")  # DIRECT: in this order
 endfunction()
 
-# base/rust links the crates. They are built once for all presets, beside the C++ code. What they need is fetched once; after that they build
+# core/base/rust links the crates. They are built once for all presets, beside the C++ code. What they need is fetched once; after that they build
 # without a network.
 function(crema_rust result)
   find_program(PROTOC protoc REQUIRED)
   execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/find-rust.sh OUTPUT_VARIABLE rust OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  set(crate ${PROJECT_SOURCE_DIR}/base/rust)
+  set(crate ${PROJECT_SOURCE_DIR}/core/base/rust)
   set(target ${PROJECT_BINARY_DIR}/rust)
   if(PROJECT_IS_TOP_LEVEL)
     set(target ${PROJECT_SOURCE_DIR}/build/rust)
   endif()
   set(sources)
-  foreach(folder base/rust cluster/raft modules/kafka/codec)
+  foreach(folder core/base/rust cluster/raft modules/kafka/codec)
     file(GLOB own CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/src/*.rs ${PROJECT_SOURCE_DIR}/${folder}/Cargo.*)
     list(APPEND sources ${own})
   endforeach()
@@ -237,7 +237,7 @@ function(crema_rust result)
     OUTPUT ${target}/release/libcrema_rust.a
     COMMAND ${CMAKE_COMMAND} -E env CARGO_ENCODED_RUSTFLAGS=${flags} RUSTC=${rust}/rustc PROTOC=${PROTOC} ${rust}/cargo build --release --locked --quiet --manifest-path ${crate}/Cargo.toml --target-dir ${target}
     DEPENDS ${sources}
-    COMMENT "base/rust" VERBATIM)
+    COMMENT "core/base/rust" VERBATIM)
   set(isolate ${PROJECT_SOURCE_DIR}/tools/cmake/isolate-rust.sh)
   set(library ${PROJECT_BINARY_DIR}/libcrema_rust.a)
   add_custom_command(

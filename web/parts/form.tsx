@@ -1,4 +1,4 @@
-// A form whose fields are declared: by a page, or by a JSON Schema of the node (core/declaration.ts). Limits are checked first; local and
+// A form whose fields are declared: by a page, or by a JSON Schema of the node (core/declaration/declaration.ts). Limits are checked first; local and
 // server errors are shown at their fields.
 //
 // When editing a row, untouched fields follow its live values, so `value` may change at any time.

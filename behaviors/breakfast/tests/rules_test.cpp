@@ -16,8 +16,8 @@
 #include "behaviors/breakfast/order.hpp"
 #include "behaviors/breakfast/pay.hpp"
 #include "behaviors/breakfast/views.hpp"
-#include "core/codec.hpp"
-#include "core/json.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/json.hpp"
 #include "tests/behaviors/records.hpp"
 
 namespace crema::breakfast::rules_test {

@@ -12,7 +12,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cafeteria::rules_test {
 

@@ -16,7 +16,7 @@
 #include "behaviors/hotel/mypage.hpp"
 #include "behaviors/hotel/pay.hpp"
 #include "behaviors/hotel/room.hpp"
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "tests/behaviors/records.hpp"
 
 namespace crema::hotel::rules_test {

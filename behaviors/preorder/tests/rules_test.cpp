@@ -14,8 +14,8 @@
 #include "behaviors/preorder/payment.hpp"
 #include "behaviors/preorder/receipt.hpp"
 #include "behaviors/preorder/reservation.hpp"
-#include "core/codec.hpp"
-#include "core/json.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/json.hpp"
 #include "tests/behaviors/records.hpp"
 
 namespace crema::preorder::rules_test {

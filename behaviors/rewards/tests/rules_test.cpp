@@ -13,7 +13,7 @@
 #include "behaviors/rewards/mypage.hpp"
 #include "behaviors/rewards/reward.hpp"
 #include "behaviors/rewards/wallet.hpp"
-#include "core/json.hpp"
+#include "core/encoding/json.hpp"
 #include "tests/behaviors/records.hpp"
 
 namespace crema::rewards::rules_test {

@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 #include <set>
 
+#include "app/testkit/seeds.hpp"
 #include "examples/cafe/tests/workload.hpp"
-#include "testkit/seeds.hpp"
 #include "tests/sim/campaign.hpp"
 
 namespace cafe::simulation_test {

@@ -4,10 +4,10 @@
 #include <array>
 #include <set>
 
+#include "app/testkit/payments/fake_provider.hpp"
 #include "examples/cafe/src/customercenter.hpp"
 #include "examples/cafe/src/report.hpp"
 #include "examples/cafe/src/system.hpp"
-#include "testkit/payments/fake_provider.hpp"
 
 namespace cafe {
 

@@ -1,7 +1,7 @@
 // The café's workloads for the simulation. Orders, drinks, receipts, drawer and report agree, and no order is lost or placed twice.
 #pragma once
 
-#include "testkit/sim/workload.hpp"
+#include "app/testkit/sim/workload.hpp"
 
 namespace cafe {
 

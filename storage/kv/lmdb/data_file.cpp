@@ -18,8 +18,8 @@
 #include <thread>
 #include <vector>
 
-#include "base/text/program_name.hpp"
-#include "core/wire.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/wire.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 

@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/process/c_deleter.hpp"
+#include "core/base/process/c_deleter.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/store.hpp"
 

@@ -11,9 +11,9 @@
 #include <stdexcept>
 #include <string>
 
-#include "base/process/c_deleter.hpp"
-#include "base/process/small_pages.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/process/c_deleter.hpp"
+#include "core/base/process/small_pages.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::storage {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/text/program_name.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/lmdb/data_file.hpp"

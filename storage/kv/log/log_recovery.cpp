@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/text/program_name.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/store.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/loop_pool.hpp"
+#include "core/base/process/loop_pool.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::storage {

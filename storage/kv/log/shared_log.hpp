@@ -18,7 +18,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/process/event_loop.hpp"
+#include "core/base/process/event_loop.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
 #include "storage/store.hpp"
 

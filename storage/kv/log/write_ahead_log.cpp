@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/process/assertion.hpp"
-#include "base/process/process.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/process/assertion.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/log/log_recovery.hpp"
 #include "storage/kv/log/segment.hpp"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/process/assertion.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/process/assertion.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {

@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/process/wake_batch.hpp"
-#include "base/text/program_name.hpp"
-#include "core/wire.hpp"
+#include "core/base/process/wake_batch.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/wire.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/logged/commit_buffer.hpp"

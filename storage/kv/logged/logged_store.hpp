@@ -24,7 +24,7 @@
 #include <string>
 #include <vector>
 
-#include "base/process/loop_pool.hpp"
+#include "core/base/process/loop_pool.hpp"
 #include "storage/kv/log/shared_log.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/store.hpp"

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/process/loop_pool.hpp"
+#include "core/base/process/loop_pool.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
 #include "storage/store.hpp"
 

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/wire.hpp"
+#include "core/encoding/wire.hpp"
 #include "storage/store.hpp"
 #include "storage/write_set.hpp"
 

@@ -7,8 +7,8 @@
 #include <limits>
 #include <stdexcept>
 #include <utility>
-#include "base/text/program_name.hpp"
-#include "core/wire.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/wire.hpp"
 
 namespace crema::storage {
 

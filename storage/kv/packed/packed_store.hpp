@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/wire.hpp"
+#include "core/encoding/wire.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {

@@ -14,7 +14,7 @@
 #include "app/commands/system_catalog.hpp"
 #include "app/drill/drills.hpp"
 #include "app/new/new_repository.hpp"
-#include "base/text/program_name.hpp"
+#include "core/base/text/program_name.hpp"
 #include "tests/app/cli/canned_node.hpp"
 #include "tests/support/environment_variable.hpp"
 #include "tests/support/source_directory.hpp"

@@ -5,7 +5,7 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <fstream>
 
-#include "base/tls/certificate_expiries.hpp"
+#include "core/base/tls/certificate_expiries.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
 #include "tests/support/certificates.hpp"
 

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
 
 namespace crema::cluster::files_test {

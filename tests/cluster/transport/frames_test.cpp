@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "cluster/transport/frame.hpp"
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
 
 namespace crema::cluster::frames_test {
 

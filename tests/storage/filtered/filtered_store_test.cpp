@@ -15,8 +15,8 @@
 
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage::filtered_store_test {
 

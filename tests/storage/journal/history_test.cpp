@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "storage/kv/memory/memory_store.hpp"
-#include "storage/tables/queries.hpp"
+#include "storage/queries/queries.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::storage::history_test {

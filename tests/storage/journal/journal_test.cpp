@@ -1,10 +1,10 @@
 // The log writer and reader, and the queries on what they wrote.
 #include "storage/journal/stored_journal.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "storage/tables/queries.hpp"
+#include "storage/queries/queries.hpp"
 #include "tests/nested/baskets.hpp"
 #include "tests/storage/small_system.hpp"
 

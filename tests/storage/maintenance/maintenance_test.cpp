@@ -1,11 +1,11 @@
 // verify detects inconsistencies (with a canary for each kind), and restore reproduces the state of any point in time.
-#include "storage/maintenance/maintenance.hpp"
+#include "storage/backup/restore/restore.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <catch2/catch.hpp>
 
-#include "base/text/time_left.hpp"
+#include "core/base/text/time_left.hpp"
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/store.hpp"
 #include "tests/storage/small_system.hpp"

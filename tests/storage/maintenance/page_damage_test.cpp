@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
+#include "storage/backup/restore/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "tests/storage/kv/lmdb/data_file.hpp"
 
@@ -67,14 +68,14 @@ TEST_CASE("page damage: given a damaged journal, then what lies before the damag
   const auto& path = d.directory.path;
   const auto last = z.report.journal_intact_to - 1;
 
-  CHECK_NOTHROW(require_readable(path, {last, {}}));
+  CHECK_NOTHROW(require_readable(path, last));
   const auto to = make_memory_store();
   CHECK(restored_from(d, {last, {}}, *to).last_offset == last);
   CHECK(verify(*to, the_system(), quiet).clean());
 
   for (const restore_target& target : {restore_target{}, restore_target{last + 1, {}}, restore_target{{}, timestamp{10'000}}})
-    CHECK_THROWS_WITH(require_readable(path, target), Catch::Contains("Page " + std::to_string(z.page) + " of table 'journal'") &&
-                                                          Catch::Contains("--to " + std::to_string(last) + ","));
+    CHECK_THROWS_WITH(require_readable(path, target.sequence), Catch::Contains("Page " + std::to_string(z.page) + " of table 'journal'") &&
+                                                                   Catch::Contains("--to " + std::to_string(last) + ","));
   CHECK_THAT(report_of(z.report).advice, Catch::Contains("--to " + std::to_string(last)));
 }
 
@@ -87,7 +88,7 @@ TEST_CASE("page damage: given a journal or its description that is damaged from 
     INFO("page " << z->page);
     for (const restore_target& target :
          {restore_target{}, restore_target{0, {}}, restore_target{1, {}}, restore_target{{}, timestamp{10'000}}})
-      CHECK_THROWS_WITH(require_readable(d.directory.path, target), Catch::Contains("Restore another backup."));
+      CHECK_THROWS_WITH(require_readable(d.directory.path, target.sequence), Catch::Contains("Restore another backup."));
     CHECK_THAT(report_of(z->report).advice, Catch::Contains("restore a backup") && !Catch::Contains("--to"));
   }
 }

@@ -1,8 +1,8 @@
 // Multi-commit procedures, interrupted at each operation. The result is either complete or marked as incomplete.
 #include <catch2/catch.hpp>
 
+#include "storage/backup/restore/restore.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
-#include "storage/maintenance/maintenance.hpp"
 #include "storage/tables/format.hpp"
 #include "tests/storage/small_system.hpp"
 

@@ -1,5 +1,5 @@
 // Which entries a row has in a finder's index.
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
 #include "storage/kv/memory/memory_store.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/tables/history.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage::new_history_test {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/tables/queries.hpp"
+#include "storage/queries/queries.hpp"
 #include "storage/write_set.hpp"
 #include "tests/storage/small_system.hpp"
 

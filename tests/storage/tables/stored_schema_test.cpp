@@ -3,10 +3,10 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/book_sums.hpp"
-#include "core/derived_definition.hpp"
-#include "core/schema.hpp"
-#include "storage/maintenance/maintenance.hpp"
+#include "core/declaration/derived_definition.hpp"
+#include "core/declaration/schema.hpp"
+#include "core/queries/book_sums.hpp"
+#include "storage/backup/restore/restore.hpp"
 #include "tests/storage/small_system.hpp"
 #include "tests/support/forget_offline.hpp"
 

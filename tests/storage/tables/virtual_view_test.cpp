@@ -1,4 +1,4 @@
-#include "core/virtual_view.hpp"
+#include "core/queries/virtual_view.hpp"
 
 #include <catch2/catch.hpp>
 

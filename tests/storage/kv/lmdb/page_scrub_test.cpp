@@ -11,7 +11,7 @@
 
 #include "storage/kv/lmdb/environment.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 #include "tests/storage/kv/lmdb/data_file.hpp"
 
 namespace crema::page_scrub_test {

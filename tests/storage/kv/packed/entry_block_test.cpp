@@ -6,9 +6,9 @@
 #include <random>
 #include <string>
 
-#include "core/codec.hpp"
+#include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/layout.hpp"
 
 namespace crema::storage::entry_block_test {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "storage/kv/memory/memory_store.hpp"
-#include "storage/tables/layout.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::storage::packed_store_test {
 

@@ -1,0 +1,43 @@
+// A faulty disk with a temporary directory, on a memory file system if there is one. Durability is simulated anyway, and a real file system
+// would wait for its journal on each rename.
+#pragma once
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <optional>
+
+#include "app/testkit/disk/faulty_disk.hpp"
+#include "app/testkit/disk/temporary_directory.hpp"
+#include "storage/kv/log/segment.hpp"
+
+namespace crema::testing {
+
+inline std::filesystem::path scratch_root() {
+  constexpr auto in_memory = "/dev/shm";
+  // In a container it has 64 MiB, which is less than a store keeps free.
+  const bool is_suitable = access(in_memory, W_OK | X_OK) == 0 && std::filesystem::space(in_memory).available >= 1ULL << 30U;
+  return is_suitable ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
+}
+
+/// A file's bytes, read and written by the disk that may fail.
+inline void copy_bytes(const std::filesystem::path& from, const std::filesystem::path& to) {
+  const storage::segment_file source(from, storage::segment_file::use::read);
+  storage::segment_file copy(to, storage::segment_file::use::make);
+  const auto bytes = source.read(0, source.size());
+  copy.write(0, {bytes});
+  copy.sync();
+}
+
+struct scratch_disk {
+  scratch_disk() : above(scratch_root()), root(above.path / "disk") {
+    std::filesystem::create_directory(root);
+    disk.emplace(root);
+  }
+
+  const tests::temporary_directory above;
+  const std::filesystem::path root;
+  std::optional<faulty_disk> disk;
+};
+
+}  // namespace crema::testing

@@ -1,0 +1,193 @@
+#include "core/base/process/loop_pool.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <system_error>
+
+#include "core/base/process/process.hpp"
+#include "core/base/process/watchdog.hpp"
+#include "core/base/process/watched_thread.hpp"
+
+namespace crema::process {
+
+class loop_pool::loop final : public event_loop {
+ public:
+  loop(std::shared_ptr<loop_pool> pool, step_function of_loop) : step(std::move(of_loop)), pool_(std::move(pool)) {
+    const std::lock_guard lock(pool_->mutex_);
+    ++pool_->loops_;
+  }
+  ~loop() override { stop(); }
+
+  void wake() override {
+    std::unique_lock lock(pool_->mutex_);
+    if (!is_due) pool_->enqueue(*this);
+    if (!is_due || is_running || pool_->sleepers_ == 0) return;
+    lock.unlock();
+    wake_batch::wake(pool_->called_.get(), [called = pool_->called_] { called->notify_one(); });
+  }
+
+  void stop() override {
+    std::unique_lock lock(pool_->mutex_);
+    if (!std::exchange(is_stopped, true)) {
+      --pool_->loops_;
+      std::erase(pool_->due_, this);
+      pool_->left_in_round_ = std::min(pool_->left_in_round_, pool_->due_.size());
+      pool_->set_timer(*this, when_woken);
+    }
+    if (!is_running) return;
+    lock.unlock();
+    before_blocking();
+    lock.lock();
+    pool_->step_ended_.wait(lock, [this] { return !is_running; });
+  }
+
+  const step_function step;
+  // Under the pool's lock. A loop that is due while it runs joins the queue after that step.
+  bool is_due = false, is_running = false, is_stopped = false;
+  instant timer = when_woken;
+
+ private:
+  const std::shared_ptr<loop_pool> pool_;
+};
+
+loop_pool::loop_pool(options o) : options_(std::move(o)) {
+  watchdog::add(*this);
+  const std::lock_guard lock(mutex_);
+  while (workers_.size() < options_.threads) hire();
+}
+
+loop_pool::~loop_pool() {
+  watchdog::remove(*this);
+  {
+    const std::lock_guard lock(mutex_);
+    has_stopped_ = true;
+  }
+  called_->notify_all();
+  for (auto& w : workers_) w.thread.join();
+}
+
+std::unique_ptr<event_loop> loop_pool::make_loop(event_loop::step_function step) {
+  return std::make_unique<loop>(shared_from_this(), std::move(step));
+}
+
+void loop_pool::enqueue(loop& l) {
+  if (l.is_stopped) return;
+  l.is_due = true;
+  if (!l.is_running) due_.push_back(&l);
+}
+
+void loop_pool::set_timer(loop& l, instant at) {
+  if (l.timer == at) return;
+  timers_.erase({l.timer, &l});
+  l.timer = at;
+  if (at != event_loop::when_woken) timers_.emplace(at, &l);
+}
+
+void loop_pool::work(worker& w) {
+  if (options_.is_background) schedule_as_batch();
+  current = &w;
+  {
+    const watched_thread watched(options_.name);  // a step may run an author's code
+    std::unique_lock lock(mutex_);
+    while (auto* const l = w.is_replaced ? nullptr : take(lock)) run(w, *l, lock);
+    if (!due_.empty() || !timers_.empty() || !deferred_.empty()) called_->notify_one();
+  }
+  const std::lock_guard lock(mutex_);
+  w.has_ended = true;
+}
+
+// Null: the pool has stopped.
+loop_pool::loop* loop_pool::take(std::unique_lock<std::mutex>& lock) {
+  while (left_in_round_ == 0) {
+    if (!deferred_.empty()) {
+      auto ended = std::exchange(deferred_, {});
+      lock.unlock();
+      wake_batch::run(std::move(ended));
+      lock.lock();
+      continue;
+    }
+    if (has_stopped_) return nullptr;
+    while (!timers_.empty() && timers_.begin()->first <= std::chrono::steady_clock::now()) {
+      auto& l = *timers_.begin()->second;
+      set_timer(l, event_loop::when_woken);
+      if (!l.is_due) enqueue(l);
+    }
+    left_in_round_ = due_.size();
+    if (due_.empty()) sleep(lock);
+  }
+  --left_in_round_;
+  auto* const next = due_.front();
+  due_.pop_front();
+  if (!due_.empty() && sleepers_ > 0) called_->notify_one();
+  return next;
+}
+
+// Only one thread waits for the next timer.
+void loop_pool::sleep(std::unique_lock<std::mutex>& lock) {
+  ++sleepers_;
+  if (const auto next = timers_.empty() ? instant::max() : timers_.begin()->first; next < wakes_at_) {
+    wakes_at_ = next;
+    called_->wait_until(lock, next);
+    if (wakes_at_ == next) wakes_at_ = instant::max();
+  } else {
+    called_->wait(lock);
+  }
+  --sleepers_;
+}
+
+void loop_pool::run(worker& w, loop& l, std::unique_lock<std::mutex>& lock) {
+  l.is_due = false;
+  l.is_running = true;
+  w.busy_since = std::chrono::steady_clock::now();
+  lock.unlock();
+  std::optional<wake_batch> batch;
+  if (options_.batches_wake_ups) batch.emplace();
+  const auto next = l.step();
+  lock.lock();
+  if (batch) batch->move_to(deferred_);
+  w.busy_since = instant::max();
+  l.is_running = false;
+  if (l.is_stopped) return step_ended_.notify_all();
+  set_timer(l, next == event_loop::at_once ? event_loop::when_woken : next);
+  if (l.is_due || next == event_loop::at_once) enqueue(l);
+}
+
+void loop_pool::hire() {
+  auto& w = workers_.emplace_back(worker{this});
+  try {
+    w.thread = std::thread([this, &w] { work(w); });
+  } catch (...) {
+    workers_.pop_back();
+    throw;
+  }
+}
+
+void loop_pool::replace(worker& w) try {
+  if (w.is_replaced || loops_ <= 1) return;
+  hire();
+  w.is_replaced = true;
+} catch (const std::system_error&) {}  // the watchdog tries again
+
+void loop_pool::before_blocking() {
+  wake_batch::flush();
+  if (current == nullptr) return;
+  const std::lock_guard lock(current->pool->mutex_);
+  current->pool->replace(*current);
+}
+
+bool loop_pool::supervise() {
+  const std::lock_guard lock(mutex_);
+  const auto now = std::chrono::steady_clock::now();
+  const bool has_work = !due_.empty() || !deferred_.empty() || (!timers_.empty() && timers_.begin()->first <= now);
+  bool has_long_step = false;
+  for (auto at = workers_.begin(); at != workers_.end();) {
+    const bool is_blocked = !at->is_replaced && at->busy_since < now - options_.step_time_max;
+    if (is_blocked && has_work) sleepers_ > 0 ? called_->notify_one() : replace(*at);
+    has_long_step = has_long_step || is_blocked;
+    if (at->has_ended) at->thread.join();
+    at = at->has_ended ? workers_.erase(at) : std::next(at);
+  }
+  return has_long_step;
+}
+
+}  // namespace crema::process

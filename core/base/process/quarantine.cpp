@@ -1,0 +1,131 @@
+// An entry of the file is a line "step BUILD NAMES IDENTITY", in hexadecimal, and then the lines of its report.
+#include "core/base/process/quarantine.hpp"
+
+#include <fcntl.h>
+#include <link.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
+#include <fstream>
+#include <map>
+#include <mutex>
+#include <span>
+#include <sstream>
+#include <utility>
+
+namespace crema::process {
+
+namespace {
+
+constexpr std::string_view entry_head = "step";
+constexpr std::size_t recent_crashes_max = 8;
+
+struct quarantine_state {
+  std::mutex mutex;
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> reports;  // by names and identity
+  std::vector<quarantine::entry> recent;
+  std::string file;
+};
+
+// Never destroyed: a lost thread may still run while the process exits.
+quarantine_state& the_quarantine() {
+  static auto* const state = new quarantine_state;
+  return *state;
+}
+
+std::atomic<const char*> crash_file{nullptr};
+
+std::uint64_t hash_of_bytes(std::string_view bytes) noexcept {
+  std::uint64_t hash = 0;
+  for (const char c : bytes) hash = mix(hash, static_cast<unsigned char>(c));
+  return hash;
+}
+
+// The first object is the program.
+int find_build_id(dl_phdr_info* program, std::size_t, void* found) {
+  for (const auto& segment : std::span(program->dlpi_phdr, program->dlpi_phnum)) {
+    const auto padded = [&](std::size_t bytes) { return (bytes + segment.p_align - 1) / segment.p_align * segment.p_align; };
+    const auto* const notes = reinterpret_cast<const char*>(program->dlpi_addr + segment.p_vaddr);  // NOLINT(performance-no-int-to-ptr)
+    for (std::size_t at = 0; segment.p_type == PT_NOTE && at + sizeof(ElfW(Nhdr)) <= segment.p_memsz;) {
+      ElfW(Nhdr) note{};
+      std::memcpy(&note, notes + at, sizeof note);
+      const auto content = padded(at + sizeof note + note.n_namesz);
+      if (note.n_type == NT_GNU_BUILD_ID) *static_cast<std::uint64_t*>(found) = hash_of_bytes({notes + content, note.n_descsz});
+      at = padded(content + note.n_descsz);
+    }
+  }
+  return 1;
+}
+
+const std::uint64_t own_build_id = [] {
+  std::uint64_t id = 0;
+  ::dl_iterate_phdr(find_build_id, &id);
+  return id;
+}();
+
+}  // namespace
+
+std::uint64_t quarantine::build_id() noexcept { return own_build_id; }
+
+std::uint64_t quarantine::names_of(const step_label& label) noexcept {
+  return mix(hash_of_bytes(label.context), hash_of_bytes(label.message));
+}
+
+void quarantine::check(const step_label& label) {
+  auto& all = the_quarantine();
+  const std::lock_guard lock(all.mutex);
+  if (const auto at = all.reports.find({names_of(label), label.identity}); at != all.reports.end()) throw quarantined(at->second);
+}
+
+void quarantine::add(entry e) {
+  if (e.build != build_id()) return;
+  auto& all = the_quarantine();
+  const std::lock_guard lock(all.mutex);
+  all.reports.try_emplace({e.names, e.identity}, std::move(e.report));
+  marks_[e.identity % marks_.size()] = true;
+}
+
+void quarantine::open(const std::filesystem::path& file) {
+  std::vector<entry> stored;
+  std::ifstream in(file);
+  for (std::string line; std::getline(in, line);) {
+    std::string head;
+    if (entry e; std::istringstream(line) >> head >> std::hex >> e.build >> e.names >> e.identity && head == entry_head)
+      stored.push_back(std::move(e));
+    else if (!stored.empty() && !line.empty())
+      stored.back().report.append(stored.back().report.empty() ? "" : "\n").append(line);
+  }
+  std::erase_if(stored, [](const entry& e) { return e.build != build_id(); });
+  for (const auto& e : stored) add(e);
+  auto& all = the_quarantine();
+  const std::lock_guard lock(all.mutex);
+  all.recent.assign(stored.end() - static_cast<std::ptrdiff_t>(std::min(stored.size(), recent_crashes_max)), stored.end());
+  all.file = std::filesystem::absolute(file);
+  crash_file = all.file.c_str();
+}
+
+std::vector<quarantine::entry> quarantine::recent_crashes() {
+  auto& all = the_quarantine();
+  const std::lock_guard lock(all.mutex);
+  return all.recent;
+}
+
+// No sync: the file has to outlast the process, not the machine.
+int quarantine::begin_entry(const step_label& label) noexcept {
+  const auto* const path = crash_file.load();
+  const int file = path == nullptr ? -1 : ::open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+  if (file < 0) return file;
+  std::array<char, 64> line{'\n'};  // the previous entry may have been cut off
+  auto* end = std::ranges::copy(entry_head, line.data() + 1).out;
+  for (const auto number : {build_id(), names_of(label), label.identity}) {
+    *end++ = ' ';
+    end = std::to_chars(end, &line.back(), number, 16).ptr;
+  }
+  *end++ = '\n';
+  [[maybe_unused]] const auto written = ::write(file, line.data(), static_cast<std::size_t>(end - line.data()));
+  return file;
+}
+
+}  // namespace crema::process

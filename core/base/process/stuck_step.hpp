@@ -1,0 +1,42 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/process/step_label.hpp"
+
+namespace crema::process {
+
+/// A step that has held its thread for too long.
+struct stuck_step {
+  std::string message, context;
+  std::uint64_t aggregate = 0;
+  std::vector<std::string> stack;
+  std::chrono::milliseconds age{0};
+  bool is_abandoned = false;
+
+  static stuck_step of(const step_label& label, std::vector<std::string> stack) {
+    return {std::string(label.message), std::string(label.context), label.aggregate, std::move(stack)};
+  }
+  /// "drink/17", or only the context.
+  std::string subject() const { return aggregate == 0 ? context : context + "/" + std::to_string(aggregate); }
+  /// "make_drink of drink/17"
+  std::string name() const { return message + " of " + subject(); }
+  /// One indented line for each frame, each after a line break.
+  std::string stack_text() const {
+    std::string text;
+    for (const auto& frame : stack) text.append("\n  at ").append(frame);
+    return text;
+  }
+};
+
+template <class Json>
+void to_json(Json& j, const stuck_step& s) {
+  j = {{"step", s.name()},       {"context", s.context},        {"message", s.message},
+       {"ageMs", s.age.count()}, {"abandoned", s.is_abandoned}, {"stack", s.stack}};
+  if (s.aggregate != 0) j["aggregate"] = s.subject();
+}
+
+}  // namespace crema::process

@@ -1,0 +1,166 @@
+#include "core/base/process/watchdog.hpp"
+
+#include <algorithm>
+#include <list>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "core/base/process/loop_pool.hpp"
+#include "core/base/process/process.hpp"
+#include "core/base/process/quarantine.hpp"
+#include "core/base/process/watched_thread.hpp"
+#include "core/base/process/worker_pool.hpp"
+
+namespace crema::process {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds busy_interval{5}, idle_interval{100}, idle_after{1000};
+constexpr milliseconds stack_wait_max{500};  // a thread may block signals, or wait in the kernel
+
+class watch {
+ public:
+  struct thread_entry {
+    watched_thread* thread;
+    std::optional<stuck_step> stuck = {};
+  };
+  struct lost_thread {
+    stuck_step step;
+    const void* owner;  // null once that has ended
+  };
+
+  watch() {
+    std::thread([this] { run(); }).detach();
+  }
+
+  std::mutex mutex;  // guards the next five; locked before a pool's
+  watchdog::settings settings;
+  std::list<thread_entry> threads;
+  std::vector<worker_pool*> pools;
+  std::vector<loop_pool*> loop_pools;
+  std::vector<lost_thread> lost;
+
+ private:
+  [[noreturn]] void run() {
+    name_thread("watchdog");
+    auto last = std::chrono::steady_clock::now();
+    for (milliseconds quiet{0};;) {
+      std::this_thread::sleep_for(quiet < idle_after ? busy_interval : idle_interval);
+      const auto passed = std::chrono::floor<milliseconds>(std::chrono::steady_clock::now() - last);
+      last += passed;
+      const auto elapsed = std::min(passed, idle_interval);
+      quiet += elapsed;
+      const std::lock_guard lock(mutex);
+      for (auto at = threads.begin(); at != threads.end();) {
+        if (at->thread->sample(elapsed)) quiet = {};
+        at = is_lost(*at) ? threads.erase(at) : std::next(at);
+      }
+      for (auto* const pool : pools) pool->supervise();
+      for (auto* const pool : loop_pools)
+        if (pool->supervise()) quiet = {};
+    }
+  }
+
+  bool is_lost(thread_entry& e) {
+    auto& thread = *e.thread;
+    const bool is_in_the_way = thread.busy_time() >= watchdog::stuck_after && thread.pool() != nullptr &&
+                               thread.pool()->is_stopping(thread.owner()) && !thread.is_in_critical_section();
+    if (!is_in_the_way && thread.step_age() < std::min(watchdog::stuck_after, settings.step_timeout)) {
+      e.stuck.reset();
+      return false;
+    }
+    const bool was_reported = std::exchange(e.stuck, thread.describe_step()).has_value();
+    if (e.stuck && !was_reported && settings.on_stuck) settings.on_stuck(*e.stuck);
+    // A step that has lost its priority must not time out only because of that.
+    const bool has_timed_out = thread.step_age() >= settings.step_timeout + (e.stuck ? milliseconds(0) : stack_wait_max) &&
+                               !thread.is_starved(settings.step_timeout / 20);
+    const auto* const label = has_timed_out || is_in_the_way ? thread.abandon_step() : nullptr;
+    if (label == nullptr) return false;
+    abandon(e, *label, has_timed_out);
+    return true;
+  }
+
+  void abandon(thread_entry& e, const step_label& label, bool has_timed_out) {
+    auto step = e.stuck.value_or(stuck_step::of(label, {}));
+    step.is_abandoned = true;
+    if (settings.on_stuck) settings.on_stuck(step);
+    const auto pool = std::ranges::find(pools, e.thread->pool());
+    if (pool == pools.end() || e.thread->is_in_critical_section()) return e.thread->abort_step();
+    const auto report = step.name() + " did not return within " + std::to_string(settings.step_timeout.count()) +
+                        " ms (runtime.stepTimeoutMs). Stack trace:" + step.stack_text();
+    if (has_timed_out) quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, report});
+    lost.push_back({std::move(step), e.thread->owner()});
+    (*pool)->replace(*e.thread, report);
+    if (lost.size() == watchdog::lost_threads_max && settings.on_exhausted) settings.on_exhausted();
+  }
+};
+
+// Never destroyed, like its thread.
+watch& the_watch() {
+  static auto* const only = new watch;
+  return *only;
+}
+
+}  // namespace
+
+void watchdog::configure(settings s) {
+  const std::lock_guard lock(the_watch().mutex);
+  the_watch().settings = std::move(s);
+}
+
+std::vector<stuck_step> watchdog::stuck_steps(const void* owner) {
+  std::vector<stuck_step> all;
+  const std::lock_guard lock(the_watch().mutex);
+  for (const auto& e : the_watch().threads)
+    if (e.stuck && (owner == nullptr || owner == e.thread->owner())) all.push_back(*e.stuck);
+  for (const auto& l : the_watch().lost)
+    if (owner == nullptr || owner == l.owner) all.push_back(l.step);
+  return all;
+}
+
+std::size_t watchdog::lost_threads() {
+  const std::lock_guard lock(the_watch().mutex);
+  return the_watch().lost.size();
+}
+
+void watchdog::add(watched_thread& thread) {
+  const std::lock_guard lock(the_watch().mutex);
+  the_watch().threads.push_back({&thread});
+}
+
+void watchdog::remove(watched_thread& thread) {
+  const std::lock_guard lock(the_watch().mutex);
+  the_watch().threads.remove_if([&](const auto& e) { return e.thread == &thread; });
+}
+
+void watchdog::add(worker_pool& pool) {
+  const std::lock_guard lock(the_watch().mutex);
+  the_watch().pools.push_back(&pool);
+}
+
+void watchdog::remove(worker_pool& pool) {
+  const std::lock_guard lock(the_watch().mutex);
+  std::erase(the_watch().pools, &pool);
+}
+
+void watchdog::add(loop_pool& pool) {
+  const std::lock_guard lock(the_watch().mutex);
+  the_watch().loop_pools.push_back(&pool);
+}
+
+void watchdog::remove(loop_pool& pool) {
+  const std::lock_guard lock(the_watch().mutex);
+  std::erase(the_watch().loop_pools, &pool);
+}
+
+void watchdog::forget_owner(const void* owner) {
+  const std::lock_guard lock(the_watch().mutex);
+  for (auto& l : the_watch().lost)
+    if (l.owner == owner) l.owner = nullptr;
+}
+
+}  // namespace crema::process

@@ -1,0 +1,84 @@
+// A time series of one system's key metrics: the last hour, at five-second intervals. For operators without a metrics server.
+//
+// The metrics sampler (app/serve/serve.cpp) calls add(), so requests never wait for it. Kept only in memory. Thread-safe.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/telemetry/metrics.hpp"
+
+namespace crema::telemetry {
+
+/// Process statistics that no metric provides.
+struct process_usage {
+  double memory_bytes = 0;
+  double cpu_seconds = 0;  ///< of all threads, since its start
+};
+
+class time_series {
+ public:
+  static constexpr std::chrono::seconds step{5};
+  static constexpr std::size_t points_max = 720;
+
+  enum class series_id : std::uint8_t {
+    requests,
+    failures,
+    p50_ms,
+    p99_ms,
+    commit_ms,
+    events,
+    queue,
+    active,
+    restarts,
+    dead_letters,
+    memory_mb,
+    cpu_percent
+  };
+  /// The names in responses, in the order of `series_id`.
+  static constexpr std::array<std::string_view, 12> names{"requests", "failures", "p50Ms",    "p99Ms",       "commitMs", "events",
+                                                          "queue",    "active",   "restarts", "deadLetters", "memoryMB", "cpuPercent"};
+  using point = std::array<double, names.size()>;  ///< NaN: not known
+
+  struct moment {
+    std::int64_t wall_ms = 0;
+    std::int64_t steady_ms = 0;
+  };
+  struct shown {
+    std::int64_t to_ms = 0;     ///< when the last point was taken
+    std::vector<point> points;  ///< the oldest first
+  };
+
+  /// `system`: its label in metrics, and the first segment of its paths; empty: it is the only one.
+  explicit time_series(std::string system) : system_(std::move(system)) {}
+
+  /// `next_offset`: of the system's events. Missed intervals are recorded as unknown.
+  void add(const std::vector<reading>& all, std::uint64_t next_offset, const process_usage& process, moment now);
+
+  /// The latest points, at most `points`.
+  shown last(std::size_t points) const;
+
+ private:
+  // The counter values at the last point.
+  struct totals {
+    double requests = 0, failures = 0, commits = 0, commit_seconds = 0, restarts = 0, dead_letters = 0, events = 0, cpu_seconds = 0;
+    std::vector<reading::bucket> request_seconds = {};
+  };
+  void take(const reading& r, totals& t, point& p) const;
+  void take_request(const reading& r, std::string_view route, totals& t) const;
+  static void compare(const totals& now, const totals& before, double seconds, point& p);
+
+  const std::string system_;
+  mutable std::mutex mutex_;
+  std::deque<point> points_;
+  totals before_;
+  moment at_;
+};
+
+}  // namespace crema::telemetry

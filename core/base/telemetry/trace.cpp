@@ -1,0 +1,73 @@
+#include "core/base/telemetry/trace.hpp"
+
+#include <algorithm>
+
+namespace crema::telemetry {
+
+trace_ring::trace_ring(const trace_settings& s) : settings_(s), shard_spans_max_((s.spans_max + shards - 1) / shards) {}
+
+void trace_ring::record(span s, bool marked) {
+  if (shard_spans_max_ == 0) return;
+  s.start_us += settings_.wall_ahead_us;
+  auto& to = shards_[shard_of(s.context, s.failed || marked)];
+  const std::lock_guard lock(to.mutex);
+  ++to.fresh;
+  if (to.spans.size() < shard_spans_max_) {
+    to.spans.push_back(std::move(s));
+  } else {
+    auto& oldest = to.spans[to.next];
+    to.evicted_until_us = std::max(to.evicted_until_us, std::optional(oldest.start_us + oldest.duration_us));
+    oldest = std::move(s);
+    to.next = (to.next + 1) % shard_spans_max_;
+    for (std::size_t at = 0; at < sizeof(span); at += 64) __builtin_prefetch(reinterpret_cast<const char*>(&to.spans[to.next]) + at, 1);
+  }
+}
+
+std::vector<span> trace_ring::recent(std::size_t limit, std::string_view trace_id) const {
+  std::vector<span> found;
+  for (const auto& s : shards_) {
+    const std::lock_guard lock(s.mutex);
+    const auto size = s.spans.size(), newest = trace_id.empty() ? std::min(limit, size) : size;
+    for (std::size_t i = 0; i < newest; ++i) found.push_back(s.spans[(s.next + size - 1 - i) % size]);
+  }
+  if (!trace_id.empty()) std::erase_if(found, [&](const span& s) { return trace_id_text(s.context) != trace_id; });
+  const auto ended_later = [](const span& a, const span& b) { return a.start_us + a.duration_us > b.start_us + b.duration_us; };
+  std::stable_sort(found.begin(), found.end(), ended_later);
+  if (found.size() > limit) found.resize(limit);
+  if (!trace_id.empty()) std::reverse(found.begin(), found.end());
+  return found;
+}
+
+std::vector<span> trace_ring::find(const std::function<bool(const span&)>& matches) const {
+  std::vector<span> found;
+  for (auto s = shards_.rbegin(); s != shards_.rend(); ++s) {  // within one moment, a failure precedes the success that follows it
+    const std::lock_guard lock(s->mutex);
+    for (std::size_t i = 0; i < s->spans.size(); ++i)
+      if (const auto& one = s->spans[(s->next + i) % s->spans.size()]; matches(one)) found.push_back(one);
+  }
+  std::ranges::stable_sort(found, {}, [](const span& s) { return s.start_us + s.duration_us; });
+  return found;
+}
+
+bool trace_ring::has_all_failures(const trace_context& of, std::int64_t since_us) const {
+  const auto& s = shards_[shard_of(of, true)];
+  const std::lock_guard lock(s.mutex);
+  return shard_spans_max_ > 0 && s.evicted_until_us < since_us;
+}
+
+trace_ring::taken trace_ring::take_new(std::size_t limit) {
+  taken t;
+  for (auto& s : shards_) {
+    const std::lock_guard lock(s.mutex);
+    const auto size = s.spans.size();
+    if (s.fresh > size) {
+      t.lost += s.fresh - size;
+      s.fresh = size;
+    }
+    // Its oldest first, so that what is left for the next call is the newest.
+    for (; s.fresh > 0 && t.spans.size() < limit; --s.fresh) t.spans.push_back(s.spans[(s.next + size - s.fresh) % size]);
+  }
+  return t;
+}
+
+}  // namespace crema::telemetry

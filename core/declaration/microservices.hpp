@@ -1,0 +1,53 @@
+// Splits a system into microservices: sets of contexts with shards and nodes of their own (docs/adr/0139). The split belongs to the
+// deployment, so it changes where a system runs, and no answer. Pure.
+//
+// A group names the contexts of one microservice, as in "order+payment+sale". The first one names the microservice.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include "core/queries/stored.hpp"
+
+namespace crema {
+
+/// Holds what all microservices need: the history, consumer groups and erasures. Each microservice has a replica of it.
+inline constexpr shard_id coordination_shard = 0;
+
+/// Each context that no group names becomes a microservice by itself. A view loses its placement if it projects the events of another
+/// microservice. Throws std::invalid_argument, which says how to correct the groups.
+void split_into_microservices(system_declaration& system, const std::vector<std::string>& groups);
+
+/// One for each microservice, with stored names; empty: the system is not split.
+std::vector<std::string> microservice_groups(const system_declaration& system);
+/// The same, separated by commas, as the setting has them. FROZEN: docs/formats/tables.md.
+std::string split_text(const system_declaration& system);
+
+/// The index of the microservice that has exactly these contexts. Throws std::invalid_argument, which says how to correct them.
+shard_id microservice_with(const system_declaration& system, const std::vector<std::string>& contexts);
+const std::string& microservice_name(const system_declaration& system, shard_id index);
+/// Of a shard; nothing for the coordination shard, and in a system that is not split.
+std::optional<shard_id> microservice_of(const system_declaration& system, shard_position shard) noexcept;
+inline bool is_coordination_shard(const system_declaration& system, shard_id shard) noexcept {
+  return !system.microservices.empty() && shard == coordination_shard;
+}
+
+/// The shards of a system whose microservices have `each`.
+shard_id total_shards(const system_declaration& system, shard_id each) noexcept;
+/// The inverse.
+shard_id shards_per_microservice(const system_declaration& system, shard_id total) noexcept;
+/// The shards that have the rows of a collection.
+shard_range shards_of(const system_declaration& system, collection_ref collection, shard_id total) noexcept;
+/// The shard that fires a schedule: the first of its receiver.
+shard_id shard_of_schedule(const system_declaration& system, const schedule_declaration& schedule, shard_id total) noexcept;
+inline bool fires_in(const system_declaration& system, const schedule_declaration& schedule, shard_position in) noexcept {
+  return shard_of_schedule(system, schedule, in.shards) == in.shard;
+}
+
+/// "shard 3", "the microservice 'drink'", "shard 3 of the microservice 'drink'" or "the coordination shard".
+std::string describe_shard(const system_declaration& system, shard_position shard);
+
+}  // namespace crema

@@ -1,0 +1,262 @@
+#include "core/declaration/view_placement.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <stdexcept>
+#include <utility>
+
+#include <crema/text.hpp>
+#include "core/queries/stored.hpp"
+
+namespace crema {
+
+namespace {
+
+void require_row_number(const view_declaration& view, std::uint64_t id) {
+  if (const auto number = static_cast<std::int64_t>(id); number < 1)
+    throw std::logic_error("the view " + in_quotes(view.name) + " writes row " + std::to_string(number) +
+                           ", but numbers begin at 1; add an offset");
+}
+
+// What a projection gets in place of the stored rows.
+class checked_rows : public row_store {
+ public:
+  checked_rows(row_store& all, const view_declaration& view) : all_(all), view_(view) {}
+
+  reference_row with_key(std::string_view key) override {
+    if (!view_.key_finder) return row_store::with_key(key);
+    auto found = last(key_finder().name, {key});
+    if (found.id == 0) found.state = value::defaults_of(*view_.resource.row).with(unique_field(), key);
+    return found;
+  }
+
+ protected:
+  void write(std::uint64_t id, value row) {
+    if (view_.chooses_numbers()) require_row_number(view_, id);
+    if (view_.key_finder && row)
+      if (const auto other = all_.last(key_finder().name, {unique_field().get(row.data())}).id; other != 0 && other != id)
+        throw std::logic_error("the view " + in_quotes(view_.name) + " writes a second row with one " + in_quotes(unique_field().name) +
+                               "; use upsert() with the key");
+    all_.put(id, std::move(row));
+  }
+
+  row_store& all_;
+  const view_declaration& view_;
+
+ private:
+  const finder_declaration& key_finder() const { return view_.resource.finders[*view_.key_finder]; }
+  const field_spec& unique_field() const { return key_finder().parameter(*view_.resource.row, 0); }
+};
+
+// Of a view without a placement: an event may use them all.
+class global_rows final : public checked_rows {
+ public:
+  using checked_rows::checked_rows;
+  value get(std::uint64_t id) override { return all_.get(id); }
+  void put(std::uint64_t id, value row) override { write(id, std::move(row)); }
+  void erase(std::uint64_t id) override { all_.erase(id); }
+  std::uint64_t next_id() override { return all_.next_id(); }
+  reference_row last(std::string_view name, const std::vector<scalar>& arguments) override { return all_.last(name, arguments); }
+};
+
+// The rows that one event may use. No rule depends on what other shards have stored.
+class placed_rows final : public checked_rows {
+ public:
+  placed_rows(row_store& all, const view_declaration& view, std::uint64_t aggregate, scalar key)
+      : checked_rows(all, view), placement_(*view.placement), aggregate_(aggregate), key_(key) {
+    if (is_of_one_aggregate() && aggregate != placement_.aggregate) refuse("is projected");
+  }
+
+  value get(std::uint64_t id) override {
+    check_number(id);
+    return all_.get(id);
+  }
+
+  void put(std::uint64_t id, value row) override {
+    check_number(id);
+    if (is_keyed() && !has_key(row)) refuse("writes a row with another " + in_quotes(key_field().name));
+    write(id, std::move(row));
+  }
+
+  void erase(std::uint64_t id) override {
+    check_number(id);
+    all_.erase(id);
+  }
+
+  std::uint64_t next_id() override {
+    if (placement_.kind == placement_kind::per_aggregate || view_.adds_up()) refuse("appends a row");
+    last_new_ = all_.next_id();
+    if (first_new_ == 0) first_new_ = last_new_;
+    return last_new_;
+  }
+
+  reference_row last(std::string_view name, const std::vector<scalar>& arguments) override {
+    const auto& finders = view_.resource.finders;
+    const auto finder = std::ranges::find(finders, name, &finder_declaration::name);  // the store reports an unknown one
+    if (!is_of_one_aggregate() && finder != finders.end() && !searches_by_key(*finder, arguments))
+      refuse("searches other rows with " + in_quotes(name));
+    return all_.last(name, arguments);
+  }
+
+  // The projection never sees a total, so what it adds cannot depend on the other events of its shard.
+  void upsert(std::uint64_t id, const std::function<value(const value&)>& change) override {
+    if (!view_.adds_up()) return row_store::upsert(id, change);
+    const auto before = all_.get(id), part = change({});
+    auto sum = before ? add_rows(view_, before, part) : result<value>(part);
+    if (!sum) throw std::logic_error(sum.why().detail);
+    write(id, std::move(*sum));
+  }
+
+ private:
+  bool is_of_one_aggregate() const { return placement_.kind == placement_kind::of_one_aggregate; }
+  bool is_keyed() const { return placement_.kind == placement_kind::lives_with || placement_.kind == placement_kind::placed_by; }
+  const field_spec& key_field() const { return view_.resource.row->fields[placement_.fields.front()]; }
+  bool has_key(const value& row) const { return row && key_field().get(row.data()) == key_; }
+
+  bool searches_by_key(const finder_declaration& finder, const std::vector<scalar>& arguments) const {
+    for (std::size_t i = 0; is_keyed() && i < std::min(arguments.size(), finder.fields.size()); ++i)
+      if (finder.fields[i] == placement_.fields.front() && arguments[i] == key_) return true;
+    return false;
+  }
+
+  void check_number(std::uint64_t id) const {
+    if (placement_.kind == placement_kind::per_aggregate && id == aggregate_) return;
+    if (is_of_one_aggregate()) return;
+    if (first_new_ != 0 && id >= first_new_ && id <= last_new_) return;
+    if (is_keyed() && has_key(all_.get(id))) return;
+    refuse("uses row " + std::to_string(id));
+  }
+
+  std::string rule() const {
+    if (is_keyed()) return "it may append rows, and use existing ones, with its own " + in_quotes(key_field().name) + " only";
+    if (is_of_one_aggregate()) return "of_one_aggregate() allows aggregate " + std::to_string(placement_.aggregate) + " only";
+    if (view_.adds_up()) return "adds_up() allows upsert() only";
+    if (placement_.kind == placement_kind::append_only) return "append_only() allows new rows only";
+    return "per_aggregate() allows row " + std::to_string(aggregate_) + " only";
+  }
+
+  [[noreturn]] void refuse(const std::string& what) const {
+    throw std::logic_error("in the view " + in_quotes(view_.name) + ", an event of aggregate " + std::to_string(aggregate_) + " " + what +
+                           ", but " + rule() + "; change the projection or the view's placement (docs/views.md)");
+  }
+
+  const placement_declaration& placement_;
+  const std::uint64_t aggregate_;
+  const scalar key_;
+  std::uint64_t first_new_ = 0, last_new_ = 0;  // allocated for this event
+};
+
+// The home of an aggregate with a sample value in this field. Nothing: the context is not placed by the field.
+std::optional<std::uint64_t> home_of_sample(const context_declaration& context, const field_spec& key) {
+  constexpr std::int64_t number = 101;
+  constexpr std::string_view text = "sample";
+  const auto* const own = context.state->find(key.name);
+  if (own == nullptr || own->kind != key.kind || !context.placement_hash) return std::nullopt;
+  const bool is_text = key.kind == field_kind::text;
+  const auto home = context.placement_hash(value::defaults_of(*context.state).with(*own, is_text ? scalar(text) : scalar(number)));
+  const bool follows = is_text ? home == placement_hash(text) : home == placement_hash(number) || home == std::uint64_t{number};
+  return follows ? home : std::nullopt;
+}
+
+void check_placed_by(const system_declaration& system, const view_declaration& view, const field_spec& key, std::set<std::string>& found) {
+  const auto it = "is placed by " + in_quotes(key.name) + ", ";
+  if (key.kind != field_kind::text && key.kind != field_kind::integer) return (void)found.insert(it + "which must be a text or an integer");
+  std::set<std::uint64_t> homes;
+  for (const auto& p : view.projections) {
+    if (const auto* const own = p.event->find(key.name); own == nullptr || own->kind != key.kind)
+      found.insert(it + "but the event " + in_quotes(p.event->name) + " has no such field; add it there");
+    const auto* const recorder = system.recorder_of(*p.event);
+    if (recorder == nullptr) continue;
+    if (const auto home = home_of_sample(*recorder, key))
+      homes.insert(*home);
+    else
+      found.insert(it + "but the context " + in_quotes(recorder->name) +
+                   " is not; add .placed_by<COMMAND>(MEMBER) there, or remove the view's placement");
+  }
+  if (homes.size() > 1) found.insert(it + "for which one context has placed_by() and another lives_with(); use the same in both");
+}
+
+void check_total(const resource_declaration& resource, std::size_t at, std::set<std::string>& found) {
+  const auto& f = resource.row->fields[at];
+  const auto it = "adds up " + in_quotes(f.name) + ", ";
+  if (f.nullable || (f.kind != field_kind::integer && !f.is_money))
+    return (void)found.insert(it + "which must be an integer or money, and not optional");
+  const auto initial = f.get(resource.row->defaults.get());
+  if (std::get<std::int64_t>(f.is_money ? f.parts.front().get(std::get<nested>(initial).object) : initial) != 0)
+    found.insert(it + "whose default would be added with each event; make it 0");
+  for (const auto& finder : resource.finders)
+    if (std::ranges::count(finder.fields, at) > 0)
+      found.insert(it + "of which no shard has the total; remove " + in_quotes(finder.name) + ", and filter or sort without it");
+}
+
+}  // namespace
+
+reference_row row_store::with_key(std::string_view) {
+  throw std::logic_error("a projection addresses a row by a key; add keyed_by(&ROW::MEMBER) to its view");
+}
+
+std::vector<std::string> placement_mistakes(const system_declaration& system, const view_declaration& view) {
+  const auto it = "the view " + in_quotes(view.name) + " ";
+  const auto is_placed_by_key = [&] {
+    return view.placement->kind == placement_kind::placed_by && view.placement->fields == view.resource.finders[*view.key_finder].fields;
+  };
+  if (view.key_finder && (view.source || (view.placement && !is_placed_by_key())))
+    return {it + "has keyed_by, so one shard must have all events of a key; remove its placement, or use placed_by with the key"};
+  if (!view.placement) return {};
+  const auto kind = view.placement->kind;
+  const auto& fields = view.resource.row->fields;
+  std::set<std::string> found;
+  if (view.source && kind != placement_kind::per_aggregate) found.insert("selects its rows from a context; remove its placement");
+  for (const auto at : view.placement->fields) {
+    if (at >= fields.size())
+      found.insert("names a member in its placement that is not in the field list");
+    else if (kind == placement_kind::adds_up)
+      check_total(view.resource, at, found);
+    else if (kind == placement_kind::placed_by)
+      check_placed_by(system, view, fields[at], found);
+    else if (fields[at].kind != field_kind::integer)
+      found.insert("lives with " + in_quotes(fields[at].name) + ", which must be an integer: the number of an aggregate");
+  }
+  std::vector<std::string> all;
+  all.reserve(found.size());
+  for (const auto& mistake : found) all.push_back(it + mistake);
+  return all;
+}
+
+void enforce_placement(view_declaration& view) {
+  const auto declared = std::make_shared<const view_declaration>(view);  // `view` may be moved
+  if (!view.placement) {
+    for (auto& p : view.projections)
+      p.apply = [declared, apply = std::move(p.apply)](row_store& all, const void* event, const event_meta& m) {
+        global_rows allowed(all, *declared);
+        apply(allowed, event, m);
+      };
+    return;
+  }
+  const bool is_placed_by = view.placement->kind == placement_kind::placed_by;
+  for (auto& p : view.projections) {
+    const auto* const key = is_placed_by ? p.event->find(view.resource.row->fields[view.placement->fields.front()].name) : nullptr;
+    p.apply = [declared, key, apply = std::move(p.apply)](row_store& all, const void* event, const event_meta& m) {
+      placed_rows allowed(all, *declared, m.id, key != nullptr ? key->get(event) : scalar(m.number()));
+      apply(allowed, event, m);
+    };
+  }
+}
+
+result<value> add_rows(const view_declaration& view, const value& a, const value& b) {
+  const auto& type = *view.resource.row;
+  auto sum = type.copy(a.data());
+  for (std::size_t at = 0; at < type.fields.size(); ++at) {
+    const auto& f = type.fields[at];
+    const auto failure = [&](const std::string& why) {
+      return rejection::failed("The view " + in_quotes(view.name) + " cannot add up " + in_quotes(f.name) + ". " + why);
+    };
+    if (view.adds_up(at) && !add_to_total(f, sum.get(), b.data())) return failure("The sum is too large, or has several currencies.");
+    if (!view.adds_up(at) && f.get(a.data()) != f.get(b.data()))
+      return failure("Name it in adds_up(), or give it the same value with each event of a row.");
+  }
+  return value(type, std::move(sum));
+}
+
+}  // namespace crema

@@ -1,0 +1,73 @@
+#include "core/encoding/reply_codec.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include <crema/decider.hpp>
+#include "core/encoding/codec.hpp"
+
+namespace crema {
+
+namespace {
+
+struct reply_type {
+  const record_type& (*type)();
+  std::string_view cpp_name;
+};
+
+// Does not change once main() has begun.
+std::vector<reply_type>& reply_types() {
+  static std::vector<reply_type> all;
+  return all;
+}
+
+enum class reply_kind : std::uint8_t { none = 0, declared = 1, registered = 2 };  // FROZEN
+
+}  // namespace
+
+bool detail::register_reply(const record_type& (*type)(), const char* cpp_name) {
+  reply_types().push_back({type, cpp_name});
+  return true;
+}
+
+void put_rejection(std::string& out, const rejection& why) {
+  out.push_back(static_cast<char>(why.kind));
+  wire::put_bytes(out, why.detail);
+  wire::put_bytes(out, why.field);
+  wire::put_varint(out, static_cast<std::uint64_t>(std::max<std::int64_t>(0, why.retry_after_ms)));
+}
+
+rejection read_rejection(wire::reader& in) {
+  const auto kind = static_cast<rejection_kind>(in.byte());
+  if (kind > rejection_kind::building) throw decode_error("a response has an unknown rejection reason");
+  return {kind, std::string(in.bytes()), std::string(in.bytes()), static_cast<std::int64_t>(in.varint())};
+}
+
+void put_reply(wire::writer& out, const value& answer, const type_catalog& types) {
+  if (!answer) return out.byte(static_cast<char>(reply_kind::none));
+  const auto declared = types.by_stored_name.find(answer.type().stored_name);
+  if (declared != types.by_stored_name.end() && declared->second == &answer.type()) {
+    out.byte(static_cast<char>(reply_kind::declared));
+  } else {
+    const auto own = std::ranges::find_if(reply_types(), [&](const reply_type& r) { return &r.type() == &answer.type(); });
+    out.byte(static_cast<char>(reply_kind::registered));
+    out.bytes(own == reply_types().end() ? std::string_view() : own->cpp_name);
+  }
+  encode_value(answer, out);
+}
+
+// The name in C++ only chooses among the types of several systems that have one stored name.
+value read_reply(wire::reader& in, const type_catalog& types) {
+  const auto kind = static_cast<reply_kind>(in.byte());
+  if (kind == reply_kind::none) return {};
+  if (kind == reply_kind::declared) return decode_value(in, types, newer_data::skip_fields);
+  const auto cpp_name = in.bytes();
+  const auto stored_name = wire::reader(in.rest()).bytes();
+  type_catalog only;
+  for (const auto& r : reply_types())
+    if (r.type().stored_name == stored_name && (only.by_stored_name.empty() || r.cpp_name == cpp_name))
+      only.by_stored_name[r.type().stored_name] = &r.type();
+  return decode_value(in, only, newer_data::skip_fields);
+}
+
+}  // namespace crema

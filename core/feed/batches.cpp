@@ -1,0 +1,211 @@
+#include "core/feed/batches.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "core/base/process/process.hpp"
+
+namespace crema::feed {
+
+namespace {
+
+using nlohmann::json;
+
+rejection rejection_of(group_error why) {
+  switch (why) {
+    case group_error::policy_violation:
+      return rejection::conflict("The limit feed.groupsMax is reached; delete an unused group, or raise the setting.");
+    case group_error::group_id_not_found: return rejection::no_such("group");
+    case group_error::non_empty_group: return rejection::conflict("This group has members; stop them first.");
+    default:
+      return rejection::stopped(
+          "Groups cannot be served now: the node is starting, the leader is changing, or the disk is full. Try again.");
+  }
+}
+
+// A write that ends with not_coordinator was appended, so the next leader may have it.
+coordinator::outcome report_to(const completion& done) {
+  return [done](group_error why) {
+    if (why == group_error::none) return done(std::nullopt);
+    done(why == group_error::not_coordinator ? rejection::outcome_unknown("The node lost its leadership") : rejection_of(why));
+  };
+}
+
+result<consumer_group*> open_for_http(event_feed& f, const std::string& name) {
+  group_error why{};
+  auto* const g = f.groups().open(name, f.now_ms(), why);
+  if (g == nullptr) return rejection_of(why);
+  if (g->members.state() != group_state::empty)
+    return rejection::conflict("Kafka clients are consuming this group's partitions; stop them, or choose another group.");
+  return g;
+}
+
+// Picks an unclaimed partition that has events, round-robin.
+std::optional<std::uint32_t> free_partition(event_feed& f, consumer_group& g, const topic& t) {
+  for (std::uint32_t i = 0, first = g.turns[t.key]; i < t.partitions(); ++i)
+    if (const auto p = (first + i) % t.partitions();
+        g.next_of(t, p) < f.end_of(t, p) && !f.is_down(t, p) && !g.partition_claims.contains({t.key, p}))
+      return p;
+  return std::nullopt;
+}
+
+result<batch> claim_batch(event_feed& f, const batch_request& wanted) {
+  const auto opened = open_for_http(f, wanted.group_name);
+  if (!opened) return opened.why();
+  auto& g = **opened;
+  const auto& t = *wanted.of;
+  for (std::uint32_t p = 0; p < t.partitions(); ++p)
+    if (g.next_of(t, p) > f.end_of(t, p) && !f.is_down(t, p))
+      return rejection::conflict("This group has committed an offset beyond the end of partition " + std::to_string(p) +
+                                 ", and would skip events; reset its offsets, or delete it.");
+  batch made;
+  const auto partition = free_partition(f, g, t);
+  if (!partition) return made;
+  g.turns[t.key] = *partition + 1;
+  const auto first = g.next_of(t, *partition);
+  const auto take = [&](const partition_event& e) {
+    wanted.append(made.body, e.stored);
+    return e.offset + 1 - first < wanted.events_max && made.body.size() < f.settings().batch_bytes_max;
+  };
+  partition_read read{t.select(*partition), first, take};
+  f.index_of(t, *partition).read({&read, 1});
+  if (read.next == first) return made;
+  f.count_sent(read.next - first);
+  const auto number = process::random_number();
+  g.partition_claims[{t.key, *partition}] = {number, f.now_ms() + f.settings().acknowledge_ms, wanted.reader};
+  made.receipt_text = to_text({std::string(f.systems()[t.system].facade->history()), &t, *partition, first, read.next, number});
+  return made;
+}
+
+json report_partition(event_feed& f, const consumer_group& g, const topic& t, std::uint32_t p) {
+  const auto end = f.end_of(t, p);
+  json one{{"topic", t.name}, {"partition", p}, {"end", end}, {"lag", end - std::min(end, g.next_of(t, p))}};
+  if (const auto* const at = g.committed(t, p)) one["committed"] = at->offset;
+  if (const auto l = g.partition_claims.find({t.key, p}); l != g.partition_claims.end()) one["member"] = l->second.reader;
+  for (const auto* const m : g.members.members())
+    for (const auto& [name, partition] : m->assigned.partitions)
+      if (partition == p && name == t.name) one["member"] = m->id;
+  return one;
+}
+
+json report_members(const consumer_group& g) {
+  auto all = json::array();
+  for (const auto* const m : g.members.members())
+    all.push_back({{"id", m->id}, {"protocol", "kafka"}, {"client", m->client}, {"host", m->host}});
+  std::set<std::string> readers;
+  for (const auto& [key, l] : g.partition_claims)
+    if (readers.insert(l.reader).second) all.push_back({{"id", l.reader}, {"protocol", "http"}});
+  return all;
+}
+
+json report_all(event_feed& f, std::size_t system) {
+  auto all = json::array();
+  for (const auto& [name, g] : f.groups().all()) {
+    auto partitions = json::array();
+    std::uint64_t lag = 0;
+    bool reads_others = false;
+    for (const auto& t : f.topics().all()) {
+      const auto behind = f.lag_of(g, t);
+      reads_others = reads_others || (behind && t.system != system);
+      if (!behind || t.system != system) continue;
+      lag += *behind;
+      for (std::uint32_t p = 0; p < t.partitions(); ++p) partitions.push_back(report_partition(f, g, t, p));
+    }
+    if (g.is_unused() || (partitions.empty() && reads_others)) continue;
+    const auto state = g.partition_claims.empty() ? g.members.state() : group_state::stable;
+    all.push_back({{"name", name},
+                   {"state", name_of(state)},
+                   {"generation", g.members.generation()},
+                   {"lag", lag},
+                   {"members", report_members(g)},
+                   {"partitions", std::move(partitions)}});
+  }
+  return all;
+}
+
+}  // namespace
+
+std::string to_text(const receipt& r) {
+  auto text = r.history + ":" + r.of->name;
+  for (const auto n : {std::uint64_t{r.partition}, r.first, r.next, r.claim_number}) text.append(":").append(std::to_string(n));
+  return text;
+}
+
+std::optional<receipt> parse_receipt(std::string_view text, const topic_list& topics) {
+  auto rest = text;
+  const auto next_part = [&] {
+    const auto part = rest.substr(0, rest.find(':'));
+    rest.remove_prefix(std::min(rest.size(), part.size() + 1));
+    return part;
+  };
+  const auto read = [&](auto& number) {
+    const auto part = next_part();
+    std::from_chars(part.data(), part.data() + part.size(), number);  // what is no number does not come back from to_text
+  };
+  receipt r{std::string(next_part()), topics.find(next_part())};
+  read(r.partition);
+  for (auto* number : {&r.first, &r.next, &r.claim_number}) read(*number);
+  if (r.of == nullptr || !r.of->has(r.partition) || r.first > r.next || to_text(r) != text) return std::nullopt;
+  return r;
+}
+
+void take_batch(event_feed& from, const batch_request& wanted, const std::function<void(result<batch>)>& done) {
+  from.await_linearizable([&from, wanted, done](bool is_current) {
+    if (!is_current) return done(rejection_of(group_error::coordinator_not_available));
+    const auto has_answer = [&from, wanted] {
+      const auto g = open_for_http(from, wanted.group_name);
+      return !g || free_partition(from, **g, *wanted.of);
+    };
+    from.await(wanted.wait_ms, has_answer, [&from, wanted, done](bool) { done(claim_batch(from, wanted)); });
+  });
+}
+
+void read_batch(event_feed& from, const receipt& r, const std::function<void(result<std::vector<partition_event>>)>& done) {
+  const auto read_all = [&from, r, done](bool) {
+    if (r.next > from.end_of(*r.of, r.partition)) return done(rejection::stopped("This node does not have the events yet."));
+    std::vector<partition_event> all;
+    partition_read read{r.of->select(r.partition), r.first, [&](const partition_event& e) {
+                          all.push_back(e);
+                          return e.offset + 1 < r.next;
+                        }};
+    while (read.next < r.next) from.index_of(*r.of, r.partition).read({&read, 1});
+    done(std::move(all));
+  };
+  r.next <= from.end_of(*r.of, r.partition) ? read_all(true) : from.await_linearizable(read_all);
+}
+
+void acknowledge(event_feed& at, const std::string& group_name, const receipt& r, const completion& done) {
+  const auto commit = [&at, group_name, r, done](bool is_current) {
+    if (!is_current) return done(rejection_of(group_error::coordinator_not_available));
+    const auto opened = open_for_http(at, group_name);
+    if (!opened) return done(opened.why());
+    auto& g = **opened;
+    const auto committed = g.next_of(*r.of, r.partition);
+    if (r.first > committed || r.next > at.end_of(*r.of, r.partition))
+      return done(rejection::conflict("This receipt does not match the group's next events; fetch a new batch."));
+    // A late receipt counts, too. A reader that has the partition by now keeps it.
+    if (const auto l = g.partition_claims.find({r.of->key, r.partition});
+        l != g.partition_claims.end() && l->second.number == r.claim_number)
+      g.partition_claims.erase(l);
+    if (r.next <= committed) return at.groups().confirm(report_to(done));
+    at.groups().commit(group_name, {{r.of, r.partition, committed_offset{r.next, {}}}}, report_to(done));
+  };
+  r.next <= at.end_of(*r.of, r.partition) ? commit(true) : at.await_linearizable(commit);
+}
+
+void report_groups(event_feed& of, std::size_t system, const std::function<void(result<json>)>& done) {
+  of.await_linearizable([&of, system, done](bool is_current) {
+    if (!is_current || !of.groups().is_active(of.now_ms())) return done(rejection_of(group_error::not_coordinator));
+    of.groups().confirm(
+        [done, report = report_all(of, system)](group_error why) { why == group_error::none ? done(report) : done(rejection_of(why)); });
+  });
+}
+
+void remove_group(event_feed& of, std::size_t system, const std::string& group_name, const completion& done) {
+  if (!of.groups().is_active(of.now_ms())) return done(rejection_of(group_error::not_coordinator));
+  of.groups().remove(group_name, system, report_to(done));
+}
+
+}  // namespace crema::feed

@@ -1,0 +1,246 @@
+#include "core/feed/event_feed.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <ctime>
+
+#include "core/base/process/process.hpp"
+#include "core/base/telemetry/log.hpp"
+
+namespace crema::feed {
+
+namespace {
+
+constexpr std::int64_t tick_every_ms = 100, measure_every_ms = 1000, log_every_ms = 10'000;
+constexpr std::int64_t counting_wait_ms = 5000;  // shorter than clients wait for an answer
+
+std::vector<topic_list::of_system> declarations_of(const std::vector<system_source>& systems) {
+  std::vector<topic_list::of_system> all;
+  all.reserve(systems.size());
+  for (const auto& s : systems) all.push_back({&s.facade->system(), static_cast<std::uint32_t>(s.shards.size())});
+  return all;
+}
+
+std::vector<feed_source*> first_shards_of(const std::vector<system_source>& systems) {
+  std::vector<feed_source*> all;
+  all.reserve(systems.size());
+  for (const auto& s : systems) all.push_back(s.shards.front());
+  return all;
+}
+
+}  // namespace
+
+std::vector<std::uint32_t> system_source::led_shards() const {
+  std::vector<std::uint32_t> led;
+  for (std::uint32_t i = 0; i < shards.size(); ++i)
+    if (shards[i]->term() != 0) led.push_back(i);
+  return led;
+}
+
+event_feed::event_feed(feed_settings settings, std::vector<system_source> systems, telemetry::metrics& metrics,
+                       std::function<std::int64_t()> steady_ms, bool has_thread)
+    : settings_(std::move(settings)),
+      systems_(std::move(systems)),
+      steady_ms_(std::move(steady_ms)),
+      has_thread_(has_thread),
+      topics_(declarations_of(systems_), settings_.aliases),
+      sent_(metrics.make_counter("crema_feed_events_total", "Events sent to Kafka clients, to groups by HTTP, and to subscriptions")),
+      lag_(metrics.make_gauge("crema_feed_lag_events", "Largest lag of any consumer group, in events")),
+      groups_(settings_, first_shards_of(systems_)) {
+  for (const auto& s : systems_) {
+    auto& of_system = indexes_.emplace_back();
+    const auto shards = static_cast<std::uint32_t>(s.shards.size());
+    for (std::uint32_t i = 0; i < shards; ++i) of_system.emplace_back(*s.shards[i], s.facade->system().catalog().contexts, i, shards);
+  }
+}
+
+void event_feed::mailbox::add(task work) {
+  if (const std::lock_guard lock(mutex); !stops) tasks.push_back(std::move(work));
+  changed.notify_one();
+}
+
+void event_feed::mailbox::notify_of_events() {
+  if (const std::lock_guard lock(mutex); std::exchange(has_events, true)) return;
+  changed.notify_one();
+}
+
+void event_feed::post(task work) {
+  std::call_once(started_, [this] { start(); });
+  mailbox_->add(std::move(work));
+}
+
+std::function<void(event_feed::task)> event_feed::poster() const { return std::bind_front(&mailbox::add, mailbox_); }
+
+std::string event_feed::listener_address() const {
+  const std::lock_guard lock(mailbox_->mutex);
+  return mailbox_->listener_address;
+}
+
+void event_feed::set_listener_address(std::string address) {
+  const std::lock_guard lock(mailbox_->mutex);
+  mailbox_->listener_address = std::move(address);
+}
+
+void event_feed::end_waits() {
+  const std::lock_guard lock(mailbox_->mutex);
+  mailbox_->ends_waits = true;  // seen with the next tick
+}
+
+void event_feed::stop() {
+  std::call_once(started_, [] {});
+  std::vector<task> dropped;
+  {
+    const std::lock_guard lock(mailbox_->mutex);
+    mailbox_->stops = true;
+    dropped.swap(mailbox_->tasks);
+  }
+  mailbox_->changed.notify_one();
+  if (thread_.joinable()) thread_.join();
+  subscriptions_.clear();
+  waiters_.clear();
+}
+
+bool event_feed::is_down(std::size_t system, std::size_t shard) const {
+  const auto* const others = systems_[system].facade->shard(shard).others();
+  return others != nullptr && others->is_down();
+}
+
+void event_feed::start() {
+  const auto subscribe = [this] {
+    for (const auto& s : systems_) subscriptions_.push_back(s.facade->subscribe([to = mailbox_] { to->notify_of_events(); }));
+  };
+  if (!has_thread_) return subscribe();
+  thread_ = std::thread([this, subscribe] {
+    process::name_thread("event feed");
+    subscribe();
+    while (auto next = next_turn()) run(std::move(*next));
+  });
+}
+
+bool event_feed::run_due() {
+  auto next = next_turn();
+  if (next) run(std::move(*next));
+  return next.has_value();
+}
+
+void event_feed::run(turn next) {
+  // As of before the tasks: a heartbeat that waits behind them must not be late because of them.
+  const auto began_ms = now_ms();
+  if (next.counts) guarded([this] { count(); });
+  for (auto& work : next.tasks) guarded(std::exchange(work, nullptr));
+  if (began_ms >= tick_at_ms_) guarded([&] { tick(began_ms); });
+  wake_waiters(next.ends_waits);
+}
+
+std::optional<event_feed::turn> event_feed::next_turn() {
+  auto until_ms = tick_at_ms_;
+  for (const auto& w : waiters_) until_ms = std::min(until_ms, w.until_ms);
+  auto& m = *mailbox_;
+  for (std::unique_lock lock(m.mutex); !m.stops;) {
+    const auto now = now_ms(), due_ms = m.has_events ? std::min(until_ms, count_at_ms_) : until_ms;
+    if (now >= due_ms || !m.tasks.empty())
+      return turn{std::exchange(m.tasks, {}), now >= count_at_ms_ && std::exchange(m.has_events, false), m.ends_waits};
+    if (!has_thread_) break;
+    m.changed.wait_for(lock, std::chrono::milliseconds(due_ms - now));
+  }
+  return std::nullopt;
+}
+
+// Readers see an event once it is counted. The pause makes their batches larger under load; an event after a quiet time does not wait.
+void event_feed::count() {
+  counted_ms_ = now_ms();
+  count_at_ms_ = counted_ms_ + pace_.pause_ms(false);
+  bool is_whole = true;
+  for (std::size_t s = 0; s < systems_.size(); ++s)
+    for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
+      const auto& facade = systems_[s].facade->shard(shard);
+      auto& index = indexes_[s][shard];
+      if (facade.history().empty() || is_down(s, shard)) continue;  // this node has no copy yet
+      // Ask another node only for events that its leader has announced. A shard without a leader would block all consumers.
+      if (facade.queries_wait({}) && (!facade.others()->has_leader() || facade.next_offset() <= index.counted())) continue;
+      guarded([&] { is_whole = index.count() && is_whole; });
+    }
+  if (is_whole) return;
+  count_at_ms_ = 0;
+  mailbox_->notify_of_events();
+}
+
+void event_feed::tick(std::int64_t at_ms) {
+  tick_at_ms_ = at_ms + tick_every_ms;
+  pace_.note(at_ms, std::clock() / (CLOCKS_PER_SEC / 1000));
+  groups_.tick(at_ms);
+  if (at_ms < measure_at_ms_) return;
+  measure_at_ms_ = at_ms + measure_every_ms;
+  std::uint64_t most = 0;
+  for (const auto& [name, g] : groups_.all()) {
+    std::uint64_t lag = 0;
+    for (const auto& t : topics_.all()) lag += lag_of(g, t).value_or(0);
+    most = std::max(most, lag);
+  }
+  lag_.set(static_cast<double>(most));
+}
+
+std::optional<std::uint64_t> event_feed::lag_of(const consumer_group& g, const topic& t) {
+  if (!g.has_committed(t) && !g.is_reading(t)) return std::nullopt;
+  std::uint64_t lag = 0;
+  for (std::uint32_t p = 0; p < t.partitions(); ++p) lag += end_of(t, p) - std::min(end_of(t, p), g.next_of(t, p));
+  return lag;
+}
+
+void event_feed::await(std::int64_t wait_ms, std::function<bool()> ready, std::function<void(bool)> done) {
+  if (ready()) return done(true);
+  waiters_.push_back({now_ms() + wait_ms, std::move(ready), std::move(done)});
+}
+
+void event_feed::wake_waiters(bool all) {
+  const auto now = now_ms();
+  for (auto w = waiters_.begin(); w != waiters_.end();) {
+    bool is_ready = false;
+    guarded([&] { is_ready = w->ready(); });
+    const bool ends = is_ready || all || now >= w->until_ms;
+    if (ends) guarded([&] { w->done(is_ready); });
+    w = ends ? waiters_.erase(w) : std::next(w);
+  }
+}
+
+// A cluster serves one system.
+void event_feed::await_linearizable(std::function<void(bool)> done) {
+  auto& facade = *systems_.front().facade;
+  if (!facade.may_lag()) return await_counted(std::move(done));
+  facade.await_available_shards({}, [this, to = mailbox_, done = std::move(done)](const result<shard_mask>& missing) {
+    to->add([this, done, missing] {
+      bool failed = !missing;
+      for (std::size_t shard = 0; !failed && shard < indexes_.front().size(); ++shard) failed = (*missing)[shard] && !is_down(0, shard);
+      failed ? done(false) : await_counted(done);
+    });
+  });
+}
+
+void event_feed::await_counted(std::function<void(bool)> done) {
+  std::vector<std::pair<const shard_index*, std::uint64_t>> goals;
+  for (std::size_t s = 0; s < systems_.size(); ++s)
+    for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
+      if (!is_down(s, shard)) goals.emplace_back(&indexes_[s][shard], systems_[s].facade->shard(shard).next_offset());
+  const auto is_reached = [this, goals] {
+    const bool all = std::all_of(goals.begin(), goals.end(), [](const auto& g) { return g.first->counted() >= g.second; });
+    is_indexed_ = is_indexed_ || all;
+    return all;
+  };
+  if (!is_reached()) {
+    count_at_ms_ = std::min(count_at_ms_, counted_ms_ + pace_.pause_ms(true));
+    mailbox_->notify_of_events();  // also after a count that failed
+  }
+  await(counting_wait_ms, is_reached, std::move(done));
+}
+
+void event_feed::guarded(const task& work) {
+  try {
+    work();
+  } catch (const std::exception& e) {
+    if (now_ms() < log_at_ms_) return;
+    log_at_ms_ = now_ms() + log_every_ms;
+    telemetry::log(telemetry::level::error, "the event feed failed; its readers try again", {{"reason", e.what()}});
+  }
+}
+
+}  // namespace crema::feed

@@ -1,0 +1,264 @@
+#include "core/feed/topics.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <iterator>
+#include <stdexcept>
+
+#include "core/encoding/codec.hpp"
+
+namespace crema::feed {
+
+namespace {
+
+// Kafka's rule.
+bool is_topic_name(std::string_view name) {
+  const auto is_allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-'; };
+  return !name.empty() && name.size() <= 249 && std::all_of(name.begin(), name.end(), is_allowed);
+}
+
+// FROZEN, with what store() writes: docs/formats/tables.md.
+constexpr std::string_view checkpoints_prefix = "checkpoint/";
+constexpr std::size_t sequence_digits = 20;
+
+// Other work of the thread waits for no more than this.
+constexpr std::uint64_t strides_at_once = 4;
+constexpr std::size_t recent_max = 256, stored_at_once = 256;
+constexpr std::size_t tail_bytes_max = 1U << 20U;
+
+}  // namespace
+
+topic_list::topic_list(const std::vector<of_system>& systems, const std::vector<std::string>& aliases) {
+  for (std::size_t i = 0; i < systems.size(); ++i) {
+    const auto& s = *systems[i].declared;
+    all_.push_back({s.name, s.name, i, &s, std::nullopt, systems[i].shards});
+    for (const auto& c : s.contexts)
+      if (c.state != nullptr) all_.push_back({s.name + "." + c.name, s.name + "." + c.stored_name, i, &s, c.index, systems[i].shards});
+  }
+  for (const auto& alias : aliases) add_alias(alias);
+}
+
+void topic_list::add_alias(const std::string& alias) {
+  const auto wrong = [&](const std::string& why) { return std::invalid_argument("kafka.aliases has '" + alias + "': " + why); };
+  const auto equals = alias.find('='), slash = alias.find('/');
+  const auto name = alias.substr(0, equals);
+  if (equals == std::string::npos || !is_topic_name(name))
+    throw wrong("write NAME=TOPIC, with a name of up to 249 letters, digits, '.', '_' and '-'");
+  if (find(name) != nullptr) throw wrong("a topic with this name already exists; choose another name");
+  const auto* const meant = find(alias.substr(equals + 1, slash - equals - 1));
+  if (meant == nullptr || meant->is_alias()) {
+    std::string names;
+    for (const auto& t : all_)
+      if (!t.is_alias()) names.append(names.empty() ? "" : ", ").append(t.name);
+    throw wrong("there is no such topic; choose one of " + names);
+  }
+  auto made = *meant;
+  if (slash != std::string::npos) {
+    for (made.parts = buckets; made.parts > 0 && std::to_string(made.parts) != alias.substr(slash + 1);) made.parts /= 2;
+    if (made.parts == 0) throw wrong("the number of partitions must be 1, 2, 4, 8 or 16");
+  }
+  made.key = name + "=" + made.key + "/" + std::to_string(made.parts);
+  made.name = name;
+  all_.push_back(std::move(made));
+}
+
+const topic* topic_list::find(std::string_view name) const noexcept {
+  const auto at = std::find_if(all_.begin(), all_.end(), [&](const topic& t) { return t.name == name; });
+  return at == all_.end() ? nullptr : &*at;
+}
+
+shard_index::shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards,
+                         std::uint32_t stride)
+    : source_(source),
+      contexts_(std::move(contexts)),
+      shard_(shard),
+      shards_(shards),
+      stride_(stride),
+      head_{1, 0, std::vector<std::uint64_t>(contexts_.size() * buckets)},
+      checkpoints_{head_} {}
+
+std::uint64_t shard_index::checkpoint::offset_of(const selection& s) const noexcept {
+  const std::size_t first = std::size_t{s.context.value_or(0)} * buckets, end = s.context ? first + buckets : counts.size();
+  std::uint64_t sum = 0;
+  for (auto i = first + s.part; i < end; i += s.parts) sum += counts[i];
+  return sum;
+}
+
+void shard_index::pass(checkpoint& at, const record_head& r) const {
+  if (r.events > 0) at.counts.at(std::size_t{r.context} * buckets + bucket_of(r.id, shards_)) += r.events;
+  at.sequence = r.sequence + std::max(r.events, 1U);
+  at.newest_ms = std::max(at.newest_ms, r.at.ms);
+}
+
+void shard_index::load() {
+  std::vector found{head_};
+  for (const auto& note : source_.read_notes(checkpoints_prefix)) {
+    wire::reader in(note.second);
+    auto next = found.back();
+    if (in.varint() != next.sequence) break;  // one was lost with its leader's term: count on from here
+    next.sequence = in.varint();
+    next.newest_ms = wire::unzigzag(in.varint());
+    while (!in.done()) {
+      const auto context = static_cast<std::size_t>(std::ranges::find(contexts_, static_cast<stored_id>(in.varint())) - contexts_.begin());
+      for (std::size_t b = 0; b < buckets; ++b) next.counts.at(context * buckets + b) += in.varint();
+    }
+    found.push_back(std::move(next));
+  }
+  checkpoints_ = std::move(found);
+  stored_ = checkpoints_.size();
+  head_ = checkpoints_.back();
+  head_.newest_ms = 0;
+}
+
+// Every node comes to the same checkpoints, so a new leader may write what is there already.
+void shard_index::store() {
+  const auto end = std::min(checkpoints_.size(), stored_ + stored_at_once);
+  const auto term = stored_ < end ? source_.term() : 0;
+  if (term == 0) return;
+  feed_source::notes notes;
+  for (auto i = stored_; i < end; ++i) {
+    const auto &before = checkpoints_[i - 1], &at = checkpoints_[i];
+    std::string bytes;
+    for (const auto n : {before.sequence, at.sequence, wire::zigzag(at.newest_ms)}) wire::put_varint(bytes, n);
+    for (std::size_t c = 0; c < at.counts.size(); ++c) {
+      if (c % buckets == 0) wire::put_varint(bytes, to_number(contexts_[c / buckets]));
+      wire::put_varint(bytes, at.counts[c] - before.counts[c]);
+    }
+    const auto digits = std::to_string(at.sequence);
+    notes.emplace_back(std::string(checkpoints_prefix).append(sequence_digits - digits.size(), '0').append(digits), std::move(bytes));
+  }
+  if (source_.write_notes(term, std::move(notes), [](bool) {})) stored_ = end;
+}
+
+bool shard_index::count() {
+  if (stored_ == 0) load();
+  if (const auto now = source_.revision(); std::exchange(revision_, now) != now) begin_tail();
+  if (tail_.empty() || tail_.size() > stride_ / 2 || tail_bytes_.size() > tail_bytes_max / 2) begin_tail();
+  auto left = strides_at_once * stride_;
+  const bool is_whole = source_.scan(head_.sequence, [&](const record_head& r) {
+    if (tail_.size() > stride_ || r.encoded.size() > tail_bytes_.capacity() - tail_bytes_.size()) begin_tail();
+    pass(head_, r);
+    if (r.events > 0) {
+      const auto at = tail_bytes_.insert(tail_bytes_.end(), r.encoded.begin(), r.encoded.end());
+      tail_.emplace_back(r).encoded = {std::to_address(at), r.encoded.size()};
+    }
+    if (++since_checkpoint_ == stride_) {
+      checkpoints_.push_back(head_);
+      since_checkpoint_ = 0;
+      head_.newest_ms = 0;
+    }
+    return --left > 0;
+  });
+  if (is_whole) remember(head_);
+  store();
+  return is_whole;
+}
+
+void shard_index::begin_tail() {
+  tail_.clear();
+  tail_bytes_.clear();
+  tail_bytes_.reserve(tail_bytes_max);
+  tail_from_ = head_.sequence;
+}
+
+// May leave out records without events, and those that are not counted.
+void shard_index::scan_events(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const {
+  if (from < tail_from_ || source_.revision() != revision_) return void(source_.scan(from, visit));
+  auto r = std::partition_point(tail_.begin(), tail_.end(), [from](const record_head& h) { return h.sequence < from; });
+  while (r != tail_.end() && visit(*r)) ++r;
+}
+
+void shard_index::remember(const checkpoint& at) {
+  if (!recent_.empty() && recent_.back().sequence == at.sequence) return;
+  if (recent_.size() == recent_max) recent_.pop_front();
+  recent_.push_back(at);
+}
+
+const shard_index::checkpoint& shard_index::start_of(const partition_read& r) const {
+  const auto is_before = [&](const checkpoint& c) { return c.offset_of(r.of) <= r.next; };
+  const auto* best = &*std::prev(std::partition_point(checkpoints_.begin(), checkpoints_.end(), is_before));
+  for (auto c = recent_.rbegin(); c != recent_.rend(); ++c)
+    if (c->sequence > best->sequence && is_before(*c)) best = &*c;
+  return *best;
+}
+
+bool shard_index::read(std::span<partition_read> reads) {
+  std::vector<std::uint64_t> asked;
+  for (const auto& r : reads) asked.push_back(r.next);
+  const auto is_open = [&](std::size_t i) { return reads[i].next == asked[i] && asked[i] < end_of(reads[i].of); };
+  std::uint64_t passes = 0;
+  for (std::size_t i = 0; i < reads.size() && passes < strides_at_once; ++i) {
+    if (!is_open(i)) continue;
+    // Those that are only a little further back come along, so that they stay together from now on.
+    const auto* start = &start_of(reads[i]);
+    const auto own = start->sequence;
+    for (auto other = i + 1; other < reads.size(); ++other)
+      if (is_open(other) && start->offset_of(reads[other].of) > asked[other])
+        if (const auto& earlier = start_of(reads[other]); earlier.sequence + stride_ >= own) start = &earlier;
+    if (!read_from(*start, reads)) return false;
+    ++passes;
+  }
+  return true;
+}
+
+bool shard_index::read_from(checkpoint at, std::span<partition_read> reads) {
+  struct follower {
+    partition_read& read;
+    std::uint64_t offset, end;
+  };
+  std::vector<follower> along;
+  for (auto& r : reads)
+    if (const follower f{r, at.offset_of(r.of), end_of(r.of)}; f.offset <= r.next && r.next < f.end) along.push_back(f);
+  auto open = along.size();
+  auto left = strides_at_once * stride_;
+  bool has_capacity = true;
+  scan_events(at.sequence, [&](const record_head& r) {
+    const auto bucket = bucket_of(r.id, shards_);
+    for (auto& f : along) {
+      if (r.events == 0 || !f.read.of.has(r.context, bucket)) continue;
+      if (f.offset + r.events > f.read.next) has_capacity = deliver(r, f.offset, f.read);
+      if (!has_capacity) return false;  // before the record: some of its events may be left
+      f.offset += r.events;
+      if (f.offset == f.end) --open;
+    }
+    pass(at, r);
+    return open > 0 && --left > 0;
+  });
+  remember(at);
+  return has_capacity;
+}
+
+bool shard_index::deliver(const record_head& r, std::uint64_t offset, partition_read& to) const {
+  const auto position = [this](std::uint64_t sequence) { return sequence == 0 ? 0 : sequence * shards_ + shard_; };
+  auto encoded = r.encoded;
+  for (std::uint32_t i = 0; i < r.events; ++i) {
+    auto decoded = source_.decode(encoded);
+    if (offset + i < to.next) continue;
+    if (!to.take({to.next++,
+                  {position(r.sequence + i), r.context, r.id, r.at, r.trace, std::move(decoded), r.principal},
+                  position(r.causation)}))
+      return false;
+  }
+  return true;
+}
+
+// Times need not grow along the journal: a clock may have been set back.
+std::optional<shard_index::timed_offset> shard_index::find_time(const selection& s, timestamp at) const {
+  std::optional<timed_offset> found;
+  for (std::size_t i = 0; i < checkpoints_.size() && !found; ++i) {
+    const auto& end = i + 1 < checkpoints_.size() ? checkpoints_[i + 1] : head_;
+    if (end.newest_ms < at.ms) continue;
+    auto offset = checkpoints_[i].offset_of(s);
+    const auto end_offset = end.offset_of(s);
+    if (offset == end_offset) continue;
+    source_.scan(checkpoints_[i].sequence, [&](const record_head& r) {
+      if (r.events == 0 || !s.has(r.context, bucket_of(r.id, shards_))) return true;
+      if (r.at.ms >= at.ms) found = {offset, r.at};
+      offset += r.events;
+      return !found && offset < end_offset;
+    });
+  }
+  return found;
+}
+
+}  // namespace crema::feed

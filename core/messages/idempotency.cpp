@@ -1,0 +1,100 @@
+#include "core/messages/idempotency.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+
+#include "core/encoding/codec.hpp"
+
+namespace crema {
+
+namespace {
+
+// A request may be repeated after an upgrade, so its fingerprint must not depend on the order of the declaration.
+std::vector<const field_spec*> by_stored_name(const field_list& fields) {
+  std::vector<const field_spec*> all;
+  all.reserve(fields.size());
+  for (const auto& f : fields) all.push_back(&f);
+  std::ranges::sort(all, {}, &field_spec::stored_name);
+  return all;
+}
+
+void add_value(std::string& asked, const field_spec& f, const scalar& s);
+
+// `defaults`: an object with the fields that a request without any has. Null: they have their stored defaults.
+void add_fields(std::string& asked, const field_list& fields, const void* object, const void* defaults) {
+  for (const auto* const f : by_stored_name(fields)) {
+    const auto s = f->get(object);
+    if (s == (defaults != nullptr ? f->get(defaults) : f->stored_default)) continue;
+    wire::put_bytes(asked, f->stored_name);
+    add_value(asked, *f, s);
+  }
+  wire::put_bytes(asked, {});
+}
+
+void add_value(std::string& asked, const field_spec& f, const scalar& s) {
+  wire::put_varint(asked, s.index());
+  if (const auto* const position = std::get_if<std::int64_t>(&s); position != nullptr && f.kind == field_kind::literal)
+    return wire::put_varint(asked, to_number(stored_id_of(f, *position)));
+  const auto* const inner = std::get_if<nested>(&s);
+  if (inner == nullptr) return wire::put_bytes(asked, ordered_key(s));
+  if (f.kind == field_kind::record) return add_fields(asked, f.parts, inner->object, nullptr);
+  wire::put_varint(asked, inner->size());
+  for (std::size_t i = 0; i < inner->size(); ++i) add_value(asked, f.parts.front(), f.parts.front().get(inner->holder_at(i)));
+}
+
+void add_unkept_texts(std::string& asked, const field_list& fields, const json_node& object);
+
+void add_unkept_texts(std::string& asked, const field_spec& f, const json_node& sent) {
+  if (f.keep != nullptr) wire::put_bytes(asked, sent.text);
+  if (f.kind == field_kind::record) add_unkept_texts(asked, f.parts, sent);
+  if (f.kind == field_kind::list)
+    for (const auto& item : sent.items) add_unkept_texts(asked, f.parts.front(), item);
+}
+
+void add_unkept_texts(std::string& asked, const field_list& fields, const json_node& object) {
+  for (const auto* const f : by_stored_name(fields)) {
+    if (f->keep == nullptr && !f->has_parts()) continue;
+    auto names = f->aliases;
+    names.push_back(f->name);
+    for (const auto name : names)
+      if (const auto* const at = object.find(name)) add_unkept_texts(asked, *f, *at);
+  }
+}
+
+// A canonical form of the command, independent of member order, number formatting and explicit defaults. For a string that is not stored as
+// sent, it also includes the original.
+std::string what_is_asked(const command_request& command, const json_node& body) {
+  std::string asked;
+  const auto& type = command.command.type();
+  wire::put_bytes(asked, type.stored_name);
+  wire::put_varint(asked, command.id.value_or(0));
+  add_fields(asked, type.fields, command.command.data(), type.has_former_default ? type.make_request().get() : nullptr);
+  add_unkept_texts(asked, type.fields, body);
+  return asked;
+}
+
+decltype(idempotency_key::key) digest_of(std::string_view text, std::uint64_t seed) {
+  decltype(idempotency_key::key) digest;
+  XXH128_canonical_t canonical;
+  XXH128_canonicalFromHash(&canonical, XXH3_128bits_withSeed(text.data(), text.size(), seed));
+  std::copy(std::begin(canonical.digest), std::end(canonical.digest), digest.begin());
+  return digest;
+}
+
+}  // namespace
+
+bool is_usable_idempotency_key(std::string_view text) {
+  return !text.empty() && text.size() <= 255 && std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
+}
+
+idempotency_key idempotency_key_of(std::string_view text, const command_request& request, const json_node& body) {
+  const auto asked = what_is_asked(request, body);
+  return {.key = digest_of(text, 0), .fingerprint = XXH3_64bits(asked.data(), asked.size())};
+}
+
+void bind_to_principal(idempotency_key& key, std::string_view principal) {
+  key.key = digest_of({reinterpret_cast<const char*>(key.key.data()), key.key.size()}, XXH3_64bits(principal.data(), principal.size()));
+}
+
+}  // namespace crema

@@ -1,0 +1,55 @@
+// Which partition of a topic has an event, and how a consumer group's offsets are stored. The event feed (core/feed/) writes them, and a
+// restore translates them.
+//
+// FROZEN: docs/formats/tables.md.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/encoding/codec.hpp"
+
+namespace crema::feed {
+
+/// The number of buckets for a shard's aggregates. A partition is a set of buckets.
+inline constexpr std::uint32_t buckets = 16;
+constexpr std::uint32_t bucket_of(std::uint64_t id, std::uint32_t shards) noexcept {
+  return static_cast<std::uint32_t>(id / shards % buckets);
+}
+/// Partitions of a topic in each shard, unless it is an alias that names another number.
+inline constexpr std::uint32_t default_parts = 8;
+
+/// The topic ("SYSTEM", "SYSTEM.CONTEXT" or "ALIAS=TOPIC/PARTS"), and the partition.
+using partition_key = std::pair<std::string, std::uint32_t>;
+
+struct committed_offset {
+  std::uint64_t offset = 0;  ///< the next one to read
+  std::string metadata;      ///< set by the consumer
+};
+using offset_map = std::map<partition_key, committed_offset>;
+
+inline std::string encode_offsets(const offset_map& offsets) {
+  std::string out;
+  for (const auto& [key, at] : offsets) {
+    wire::put_bytes(out, key.first);
+    wire::put_varint(out, key.second);
+    wire::put_varint(out, at.offset);
+    wire::put_bytes(out, at.metadata);
+  }
+  return out;
+}
+
+/// Throws decode_error.
+inline offset_map decode_offsets(std::string_view bytes) {
+  offset_map offsets;
+  for (wire::reader in(bytes); !in.done();) {
+    const partition_key key{std::string(in.bytes()), static_cast<std::uint32_t>(in.varint())};
+    offsets[key] = {in.varint(), std::string(in.bytes())};
+  }
+  return offsets;
+}
+
+}  // namespace crema::feed

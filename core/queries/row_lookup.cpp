@@ -1,0 +1,84 @@
+#include "core/queries/row_lookup.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+
+#include "core/encoding/json.hpp"
+
+namespace crema {
+
+result<collection_ref> collection_with(const system_declaration& system, const record_type& row, std::string_view name) {
+  const auto for_each_collection = [&](const auto& visit) {
+    for (const auto& c : system.contexts)
+      if (c.resource) visit(collection_ref{false, c.index}, *c.resource);
+    for (const auto& v : system.views) visit(collection_ref{true, v.index}, v.resource);
+  };
+  collection_ref found;
+  std::size_t matches = 0;
+  for_each_collection([&](collection_ref ref, const resource_declaration& r) {
+    if (r.row == &row && (name.empty() || r.collection == name) && matches++ == 0) found = ref;
+  });
+  if (matches == 1) return found;
+  std::string known;
+  for_each_collection([&](collection_ref, const resource_declaration& r) {
+    known.append(known.empty() ? "" : ", ").append(r.collection).append(" (").append(r.row->name).append(")");
+  });
+  const auto rows = " rows of " + std::string(row.name);
+  const auto problem = matches > 0 ? "several collections have" + rows + ", so name one"
+                                   : "no collection " + (name.empty() ? "" : "'" + std::string(name) + "' ") + "has" + rows;
+  return rejection::invalid("collection", problem + "; there are " + known);
+}
+
+bool has_keys(const system_declaration& system, collection_ref c) noexcept {
+  return c.view ? system.views[c.index].key_finder.has_value() : system.contexts[c.index].key_of != nullptr;
+}
+
+query_scope scope_of_key(const system_declaration& system, collection_ref c, std::string_view key) {
+  if (c.view || system.contexts[c.index].placement_hash) return {c};
+  return {c, placement_hash(key)};  // a home is in the same shard as that number
+}
+
+std::optional<std::uint64_t> number_of_key(const query_port& port, collection_ref c, std::string_view key) {
+  if (key.empty() && !c.view) return std::nullopt;
+  const auto* const view = c.view ? &port.system().views[c.index] : nullptr;
+  const auto found = view != nullptr ? port.find(c, view->resource.finders[*view->key_finder], {key}, {.limit = 1, .sort = {}})
+                                     : port.list(c, {.sort = {}, .key = std::string(key)});
+  if (!found) throw query_rejected(found.why());
+  if (view != nullptr) return found->rows.empty() ? std::nullopt : std::optional(found->rows.front().id);
+  return found->end.empty() ? std::nullopt : std::optional(found->end.front().id);
+}
+
+result<std::vector<stored_row>> find_all(const query_port& port, collection_ref c, std::string_view name,
+                                         std::span<const finder_argument> arguments) {
+  const auto& resource = resource_of(port.system(), c);
+  const auto finder = std::ranges::find(resource.finders, name, &finder_declaration::name);
+  if (finder == resource.finders.end() || finder->is_index) {
+    std::string known;
+    for (const auto& f : resource.finders)
+      if (!f.is_index) known.append(known.empty() ? "" : ", ").append(f.name);
+    return rejection::not_found(resource.collection + " has no finder '" + std::string(name) + "'; it has " +
+                                (known.empty() ? "none" : known));
+  }
+  if (arguments.size() != finder->fields.size())
+    return rejection::invalid({}, finder->name + " takes " + std::to_string(finder->fields.size()) + " arguments");
+  std::vector<scalar> parsed;
+  for (const auto& a : arguments) {
+    const auto one = from_text(finder->parameter(*resource.row, parsed.size()), a.text);
+    if (!one) return one.why();
+    parsed.push_back(*one);
+  }
+  if (!finder->among.empty() && !finder->finds(parsed.front()))
+    return rejection::invalid({}, finder->name + " does not find rows with '" + arguments.front().text + "'");
+  std::vector<stored_row> all;
+  for (page_request next{.limit = 1000, .sort = {}, .count_limit = 0};;) {
+    auto found =
+        parsed.empty() ? port.list(c, next) : port.find(c, finder->sum_of ? resource.finders[*finder->sum_of] : *finder, parsed, next);
+    if (!found) return found.why();
+    std::ranges::move(found->rows, std::back_inserter(all));
+    if (!found->has_more) return finder->sum_of ? sums_of(all, *finder) : result(std::move(all));
+    next.after = std::move(found->end);
+  }
+}
+
+}  // namespace crema

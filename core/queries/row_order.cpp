@@ -1,0 +1,147 @@
+#include "core/queries/row_order.hpp"
+
+#include <algorithm>
+#include <functional>
+
+namespace crema {
+
+namespace {
+
+scalar sort_value(const stored_row& r, const sort_key& key, std::size_t /*i*/) {
+  return key.field ? r.row.type().fields[*key.field].get(r.row.data()) : scalar(r.created.ms);
+}
+scalar sort_value(const page_position& at, const sort_key& /*key*/, std::size_t i) { return at.values[i].view(); }
+
+std::pair<std::uint64_t, bool> sort_number(const stored_row& r) { return {r.id, false}; }
+std::pair<std::uint64_t, bool> sort_number(const page_position& at) { return {at.id, true}; }
+
+bool precedes(const auto& a, const auto& b, const std::vector<sort_key>& keys) {
+  for (std::size_t i = 0; i + 1 < keys.size(); ++i)
+    if (const auto x = sort_value(a, keys[i], i), y = sort_value(b, keys[i], i); x != y) return keys[i].descending ? y < x : x < y;
+  return keys.back().descending ? sort_number(b) < sort_number(a) : sort_number(a) < sort_number(b);
+}
+
+page_position position_beside(const stored_row& row, const std::vector<sort_key>& keys, bool is_above) {
+  page_position at{is_above ? row.id : row.id - 1};
+  for (std::size_t i = 0; i + 1 < keys.size(); ++i) at.values.emplace_back(sort_value(row, keys[i], i));
+  return at;
+}
+
+bool is_value_of(const field_spec& f, const scalar& s) {
+  if (s == scalar()) return f.nullable;
+  if (f.kind == field_kind::text) return std::holds_alternative<std::string_view>(s);
+  if (f.kind == field_kind::decimal) return std::holds_alternative<decimal>(s);
+  if (f.kind == field_kind::boolean) return std::holds_alternative<bool>(s);
+  return std::holds_alternative<std::int64_t>(s);
+}
+
+}  // namespace
+
+row_order::row_order(const std::vector<sort_key>& sort) {
+  keys_.reserve(sort.size() + 2);
+  for (const auto& key : sort)
+    if (keys_.empty() || keys_.back().field) keys_.push_back(key);
+  if (keys_.empty()) keys_.push_back({{}, false, true});
+  if (keys_.back().field || keys_.back().by_creation) keys_.push_back({{}, keys_.back().descending});
+}
+
+row_order row_order::reversed() const {
+  auto other = *this;
+  for (auto& key : other.keys_) key.descending = !key.descending;
+  return other;
+}
+
+page_position row_order::before(const stored_row& row) const { return position_beside(row, keys_, keys_.back().descending); }
+page_position row_order::behind(const stored_row& row) const { return position_beside(row, keys_, !keys_.back().descending); }
+
+bool row_order::fits(const page_position& at, const record_type& row) const {
+  if (at.values.size() + 1 != keys_.size()) return false;
+  for (std::size_t i = 0; i < at.values.size(); ++i) {
+    const auto s = at.values[i].view();
+    if (keys_[i].field ? !is_value_of(row.fields[*keys_[i].field], s) : !std::holds_alternative<std::int64_t>(s)) return false;
+  }
+  return true;
+}
+
+bool row_order::operator()(const stored_row& a, const stored_row& b) const { return precedes(a, b, keys_); }
+bool row_order::operator()(const page_position& a, const page_position& b) const { return precedes(a, b, keys_); }
+bool row_order::operator()(const page_position& a, const stored_row& b) const { return precedes(a, b, keys_); }
+
+void row_order::set_bounds(page& found, const page_request& request) const {
+  found.begin = found.rows.empty() ? request.after : std::vector{before(found.rows.front())};
+  found.end = found.rows.empty() ? request.after : std::vector{behind(found.rows.back())};
+  if (!found.stopped_at) return;
+  found.end = {keys_.size() == 1 ? page_position{found.stopped_at->id} : *found.stopped_at};
+}
+
+row_order order_in_shard(const page_request& request) {
+  const row_order order(request.sort);
+  return order.is_by_creation() && !request.after.empty() && request.after.front().values.empty() ? order.by_number() : order;
+}
+
+page cut_page(std::vector<stored_row> rows, const page_request& request) {
+  const auto order = order_in_shard(request);
+  page found{{}, rows.size()};
+  if (!request.after.empty()) std::erase_if(rows, [&](const stored_row& r) { return !order(request.after.front(), r); });
+  std::sort(rows.begin(), rows.end(), std::cref(order));
+  found.has_more = rows.size() > request.offset + request.limit;
+  for (auto i = request.offset; i < rows.size() && found.rows.size() < request.limit; ++i) found.rows.push_back(std::move(rows[i]));
+  order.set_bounds(found, request);
+  return found;
+}
+
+rejection foreign_cursor() {
+  return {rejection_kind::malformed,
+          "cursor: it does not belong to this list. Follow a link as it is, or leave cursor out to begin at the first page.", "cursor", 0};
+}
+
+rejection offset_too_high(std::uint64_t sort_rows_max) {
+  return rejection::invalid("page", "page: no index serves this list, so a page number can skip at most " + std::to_string(sort_rows_max) +
+                                        " rows (runtime.sortRowsMax). Follow the link 'next', or narrow the filters.");
+}
+
+// The first byte is the variant index.
+void put_scalar(std::string& out, const scalar& s) {
+  out += static_cast<char>(s.index());
+  if (const auto* n = std::get_if<std::int64_t>(&s)) wire::put_varint(out, wire::zigzag(*n));
+  if (const auto* d = std::get_if<decimal>(&s)) {
+    wire::put_varint(out, wire::zigzag(d->whole));
+    wire::put_varint(out, d->millionths);
+  }
+  if (const auto* yes = std::get_if<bool>(&s)) out += static_cast<char>(*yes);
+  if (const auto* text = std::get_if<std::string_view>(&s)) wire::put_bytes(out, *text);
+}
+
+scalar read_scalar(wire::reader& in) {
+  switch (in.byte()) {
+    case 0: return {};
+    case 1: return wire::unzigzag(in.varint());
+    case 2: {
+      const auto whole = wire::unzigzag(in.varint());
+      return decimal(whole, static_cast<std::uint32_t>(in.varint()));
+    }
+    case 3: return in.varint() != 0;
+    case 4: return in.bytes();
+    default: throw decode_error("a query has a value of an unknown kind");
+  }
+}
+
+void put_positions(std::string& out, const std::vector<page_position>& positions) {
+  wire::put_varint(out, positions.size());
+  for (const auto& at : positions) {
+    wire::put_varint(out, at.id);
+    wire::put_varint(out, at.values.size());
+    for (const auto& v : at.values) put_scalar(out, v.view());
+  }
+}
+
+std::vector<page_position> read_positions(wire::reader& in) {
+  std::vector<page_position> positions;
+  for (auto left = in.varint(); left > 0; --left) {
+    positions.push_back({in.varint()});
+    for (auto values = in.varint(); values > 0; --values) positions.back().values.emplace_back(read_scalar(in));
+  }
+  return positions;
+}
+
+}  // namespace crema

@@ -1,0 +1,155 @@
+#include <crema/decimal.hpp>
+
+#include <algorithm>
+#include <cstdlib>
+#include <iterator>
+#include <limits>
+#include <stdexcept>
+
+#include "core/base/text/text.hpp"
+
+namespace crema {
+
+namespace {
+
+__extension__ using int128 = __int128;
+
+constexpr int decimal_places = 6;
+constexpr int int128_digits = 38;                   // of any number that is below 10^38
+constexpr std::size_t double_digits = 17;           // enough to distinguish any two doubles
+constexpr std::int64_t exponent_limit = 1'000'000;  // exceeds the digit count of the longest input
+
+bool fits_64_bits(int128 v) { return v >= std::numeric_limits<std::int64_t>::min() && v <= std::numeric_limits<std::int64_t>::max(); }
+
+std::string_view take_digits(std::string_view& text) noexcept {
+  const auto digits = text.substr(0, text.find_first_not_of("0123456789"));
+  text.remove_prefix(digits.size());
+  return digits;
+}
+
+// digits × 10^exponent, without a zero at either end of the digits; none at all: zero.
+struct parts {
+  bool negative = false;
+  std::string digits;
+  std::int64_t exponent = 0;
+};
+
+// Clamps the exponent to `exponent_limit`.
+bool take_exponent(std::string_view& text, std::int64_t& out) {
+  if (!take(text, 'e') && !take(text, 'E')) return true;
+  const bool negative = take(text, '-');
+  if (!negative) (void)take(text, '+');
+  const auto digits = take_digits(text);
+  for (const char c : digits) out = std::min(exponent_limit, out * 10 + (c - '0'));
+  if (negative) out = -out;
+  return !digits.empty();
+}
+
+bool split(std::string_view text, parts& out) {
+  out.negative = take(text, '-');
+  if (!out.negative) (void)take(text, '+');
+  out.digits = take_digits(text);
+  if (out.digits.empty()) return false;
+  const bool has_point = take(text, '.');
+  const auto fraction = take_digits(text);
+  if ((has_point && fraction.empty()) || !take_exponent(text, out.exponent) || !text.empty()) return false;
+  out.digits.append(fraction);
+  out.exponent -= std::ssize(fraction);
+  out.digits.erase(0, out.digits.find_first_not_of('0'));
+  for (; out.digits.ends_with('0'); ++out.exponent) out.digits.pop_back();
+  return true;
+}
+
+// The number in units of 10^-places.
+numeral scale(const parts& p, int places, int128& out) {
+  out = 0;
+  if (p.digits.empty()) return numeral::ok;
+  const auto zeros = p.exponent + places;
+  if (zeros < 0) return numeral::too_fine;
+  if (static_cast<std::int64_t>(p.digits.size()) + zeros > int128_digits) return numeral::out_of_range;
+  for (const char c : p.digits) out = out * 10 + (c - '0');
+  for (auto i = zeros; i > 0; --i) out *= 10;
+  if (p.negative) out = -out;
+  return numeral::ok;
+}
+
+// Rounds to six places if the error is within two ULPs of a double. For example, 0.1 + 0.2 gives 0.30000000000000004.
+numeral without_noise(const parts& p, int128& millionths) {
+  std::int64_t first = 0;
+  for (std::size_t i = 0; i < double_digits; ++i) first = first * 10 + (i < p.digits.size() ? p.digits[i] - '0' : 0);
+  const auto exponent = p.exponent + static_cast<std::int64_t>(p.digits.size()) - static_cast<std::int64_t>(double_digits);
+  const auto beyond = -decimal_places - exponent;  // digits behind the sixth place
+  if (beyond <= 0 || beyond >= static_cast<std::int64_t>(double_digits)) return numeral::too_fine;
+  std::int64_t unit = 1;
+  for (auto i = beyond; i > 0; --i) unit *= 10;
+  const auto nearest = (first + unit / 2) / unit;
+  if (std::abs(first - nearest * unit) > first >> 51) return numeral::too_fine;
+  millionths = p.negative ? -nearest : nearest;
+  return numeral::ok;
+}
+
+bool to_decimal(int128 millionths, decimal& out) {
+  auto whole = millionths / millionths_end;
+  auto rest = millionths % millionths_end;
+  if (rest < 0) {
+    rest += millionths_end;
+    --whole;
+  }
+  if (!fits_64_bits(whole)) return false;
+  out = decimal(static_cast<std::int64_t>(whole), static_cast<std::uint32_t>(rest));
+  return true;
+}
+
+}  // namespace
+
+decimal operator*(decimal a, std::int64_t times) {
+  // |a| < 2^63 × 10^6 + 10^6, so the product may exceed 128 bits. The integer part is checked first.
+  decimal product;
+  const auto whole = static_cast<int128>(a.whole) * times;
+  const auto parts_of_one = static_cast<int128>(a.millionths) * times;
+  const auto carried = whole + parts_of_one / millionths_end;
+  if (!fits_64_bits(carried) || !to_decimal(carried * millionths_end + parts_of_one % millionths_end, product))
+    throw std::overflow_error("a product of decimals overflows 64 bits");
+  return product;
+}
+
+void append_text(std::string& out, decimal d) {
+  auto value = static_cast<int128>(d.whole) * millionths_end + d.millionths;
+  if (value < 0) {
+    out.push_back('-');
+    value = -value;
+  }
+  out.append(std::to_string(static_cast<std::uint64_t>(value / millionths_end)));
+  auto fraction = std::to_string(static_cast<std::uint32_t>(value % millionths_end) + millionths_end);
+  fraction.front() = '.';
+  while (fraction.size() > 2 && fraction.back() == '0') fraction.pop_back();
+  out.append(fraction);
+}
+
+numeral parse_decimal(std::string_view text, decimal& out) {
+  parts p;
+  if (!split(text, p)) return numeral::malformed;
+  int128 millionths = 0;
+  auto found = scale(p, decimal_places, millionths);
+  if (found == numeral::too_fine) found = without_noise(p, millionths);
+  if (found != numeral::ok) return found;
+  return to_decimal(millionths, out) ? numeral::ok : numeral::out_of_range;
+}
+
+numeral parse_whole(std::string_view text, std::int64_t& out) {
+  parts p;
+  if (!split(text, p)) return numeral::malformed;
+  int128 v = 0;
+  if (const auto found = scale(p, 0, v); found != numeral::ok) return found;
+  if (!fits_64_bits(v)) return numeral::out_of_range;
+  out = static_cast<std::int64_t>(v);
+  return numeral::ok;
+}
+
+decimal literals::operator""_dec(const char* text) {
+  decimal d;
+  if (parse_decimal(text, d) != numeral::ok) throw std::invalid_argument(std::string(text) + " is not a decimal");
+  return d;
+}
+
+}  // namespace crema

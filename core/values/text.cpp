@@ -1,0 +1,61 @@
+#include <algorithm>
+#include <array>
+#include <crema/text.hpp>
+#include <numeric>
+
+#include "core/base/text/text.hpp"
+
+namespace crema {
+
+namespace {
+
+// Insertions, deletions, replacements and swaps of neighbours, letter case aside ("optimal string alignment").
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::array<std::array<std::size_t, nearest_length_max + 1>, nearest_length_max + 1> d;
+  for (std::size_t i = 0; i <= a.size(); ++i) d[i][0] = i;
+  for (std::size_t k = 0; k <= b.size(); ++k) d[0][k] = k;
+  for (std::size_t i = 1; i <= a.size(); ++i)
+    for (std::size_t k = 1; k <= b.size(); ++k) {
+      const bool same = lower(a[i - 1]) == lower(b[k - 1]);
+      d[i][k] = std::min({d[i - 1][k] + 1, d[i][k - 1] + 1, d[i - 1][k - 1] + (same ? 0 : 1)});
+      if (i > 1 && k > 1 && lower(a[i - 1]) == lower(b[k - 2]) && lower(a[i - 2]) == lower(b[k - 1]))
+        d[i][k] = std::min(d[i][k], d[i - 2][k - 2] + 1);
+    }
+  return d[a.size()][b.size()];
+}
+
+}  // namespace
+
+bool is_email_address(std::string_view text) noexcept {
+  const auto is_dotted = [](std::string_view part, std::string_view signs) {
+    const auto is_allowed = [&](char c) { return (is_unreserved(c) && c != '~' && c != '_') || signs.find(c) != std::string_view::npos; };
+    return !part.empty() && part.front() != '.' && part.back() != '.' && part.find("..") == std::string_view::npos &&
+           std::all_of(part.begin(), part.end(), is_allowed);
+  };
+  const auto at = text.find('@');
+  return at != std::string_view::npos && is_dotted(text.substr(0, at), "_+'=") && is_dotted(text.substr(at + 1), "");
+}
+
+std::string in_quotes(std::string_view text) {
+  if (text.size() <= in_quotes_bytes_max) return "'" + visible(text) + "'";
+  auto cut = in_quotes_bytes_max;
+  while (cut > 0 && (static_cast<unsigned char>(text[cut]) & 0xC0U) == 0x80U) --cut;  // not inside a character
+  return "'" + visible(text.substr(0, cut)) + "…'";
+}
+
+std::string_view nearest(std::string_view name, const std::vector<std::string_view>& known) {
+  if (name.empty() || name.size() > nearest_length_max) return {};
+  std::string_view best;
+  std::size_t best_distance = std::max<std::size_t>(1, name.size() / 3) + 1;  // beyond a third of its letters it is another word
+  for (const auto candidate : known) {
+    if (candidate.empty() || candidate.size() > nearest_length_max) continue;
+    const auto distance = edit_distance(name, candidate);
+    if (distance < best_distance && distance < candidate.size()) {
+      best = candidate;
+      best_distance = distance;
+    }
+  }
+  return best;
+}
+
+}  // namespace crema

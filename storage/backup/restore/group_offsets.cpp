@@ -1,0 +1,102 @@
+#include "storage/backup/restore/group_offsets.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+
+#include "storage/layout/layout.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+std::string offsets_prefix() { return std::string(feed_notes_prefix) + group_offsets_prefix; }
+
+}  // namespace
+
+std::size_t group_offsets::reader::partition_of(const journal_record& r, shard_position in) const noexcept {
+  return std::size_t{in.shard} * parts + feed::bucket_of(r.subject.id, in.shards) % parts;
+}
+
+group_offsets::group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards) : shards_(shards) {
+  const auto prefix = offsets_prefix();
+  const auto at = first_shard.open(table::meta);
+  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+    add_group(std::string(at->key().substr(prefix.size())), feed::decode_offsets(at->value()), system);
+}
+
+void group_offsets::add_group(const std::string& group, const feed::offset_map& offsets, const system_declaration& system) {
+  std::map<std::string, std::map<std::uint32_t, feed::committed_offset>> by_topic;
+  for (const auto& [key, at] : offsets) by_topic[key.first][key.second] = at;
+  for (const auto& [topic, partitions] : by_topic) {
+    reader r{group, topic};
+    std::string_view meant = topic;
+    if (const auto equals = meant.find('='), slash = meant.rfind('/'); equals < slash && slash != std::string_view::npos) {
+      (void)std::from_chars(meant.data() + slash + 1, meant.data() + meant.size(), r.parts);
+      meant = meant.substr(equals + 1, slash - equals - 1);
+    }
+    for (const auto& c : system.contexts)
+      if (meant == system.name + "." + c.stored_name) r.context = c.index;
+    if ((!r.context && meant != system.name) || r.parts > feed::buckets || partitions.rbegin()->first >= shards_.before * r.parts) {
+      unknown_topics_.push_back(std::string("the offsets of group '")
+                                    .append(group)
+                                    .append("' in ")
+                                    .append(topic)
+                                    .append(": this system has no such topic or partition"));
+      continue;
+    }
+    r.committed.resize(std::size_t{shards_.before} * r.parts);
+    r.passed.resize(r.committed.size());
+    r.now.resize(std::size_t{shards_.then} * r.parts);
+    for (const auto& [partition, at] : partitions) r.committed[partition] = at;
+    readers_.push_back(std::move(r));
+  }
+}
+
+void group_offsets::take_old(const journal_record& r, shard_id in) {
+  for (auto& one : readers_) {
+    if (!one.reads(r)) continue;
+    const auto p = one.partition_of(r, {in, shards_.before});
+    const auto first = one.passed[p], end = one.passed[p] += r.events.size();
+    one.read_in_record = std::clamp<std::uint64_t>(one.committed[p] ? one.committed[p]->offset : 0, first, end) - first;
+  }
+}
+
+void group_offsets::take_new(const journal_record& r, shard_id in) {
+  for (auto& one : readers_) {
+    if (!one.reads(r)) continue;
+    auto& p = one.now[one.partition_of(r, {in, shards_.then})];
+    (p.has_unread ? one.read_again : p.offset) += one.read_in_record;
+    p.has_unread = p.has_unread || one.read_in_record < r.events.size();
+  }
+}
+
+// It describes one offset of one partition.
+bool group_offsets::keeps_metadata(const reader& r, std::size_t partition) const {
+  return !shards_.moves() && r.committed[partition] && r.committed[partition]->offset == r.now[partition].offset;
+}
+
+// Where events have moved, every partition gets an offset: without one, a Kafka client may begin at the end.
+void group_offsets::write(transaction& first_shard) const {
+  std::map<std::string, feed::offset_map> by_group;
+  for (const auto& r : readers_)
+    for (std::uint32_t p = 0; p < r.now.size(); ++p)
+      if (shards_.moves() || r.committed[p])
+        by_group[r.group][{r.topic, p}] = {r.now[p].offset, keeps_metadata(r, p) ? r.committed[p]->metadata : std::string()};
+  for (const auto& [group, offsets] : by_group) first_shard.put(table::meta, offsets_prefix() + group, feed::encode_offsets(offsets));
+}
+
+std::vector<std::string> group_offsets::not_kept() const {
+  auto all = unknown_topics_;
+  for (const auto& r : readers_) {
+    const auto whose = "group '" + r.group + "' in " + r.topic;
+    if (r.read_again > 0) all.push_back("the exact position of " + whose + ": it reads " + std::to_string(r.read_again) + " events again");
+    bool loses_metadata = false;
+    for (std::size_t p = 0; p < r.committed.size(); ++p)
+      loses_metadata = loses_metadata || (r.committed[p] && !r.committed[p]->metadata.empty() && !keeps_metadata(r, p));
+    if (loses_metadata) all.push_back("the metadata of " + whose + ", where its offsets have changed");
+  }
+  return all;
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,62 @@
+// Translates the offsets of consumer groups for `restore`.
+//
+// An offset counts the events of one partition. A restore leaves events out, or moves them to other partitions. In each new partition, a
+// group resumes at the first event that it has not read. So it misses none, but it rereads those that follow an unread one.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include "core/queries/feed_offsets.hpp"
+#include "storage/backup/restore/redistribution.hpp"
+#include "storage/layout/record.hpp"
+#include "storage/store.hpp"
+
+namespace crema::storage {
+
+class group_offsets {
+ public:
+  /// `first_shard`: of the data that are restored.
+  group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards);
+
+  /// Each record that is kept, in order: as it was stored, and then, before the next one, as it is stored now.
+  void take_old(const journal_record& r, shard_id in);
+  void take_new(const journal_record& r, shard_id in);
+
+  void write(transaction& first_shard) const;
+  /// What could not be kept, as restore_report::not_kept has it.
+  std::vector<std::string> not_kept() const;
+
+ private:
+  struct new_partition {
+    std::uint64_t offset = 0;
+    bool has_unread = false;
+  };
+  // One group in one topic.
+  struct reader {
+    std::string group, topic;
+    std::optional<std::uint16_t> context = {};  // nothing: all
+    std::uint32_t parts = feed::default_parts;
+    std::vector<std::optional<feed::committed_offset>> committed = {};  // by old partition …
+    std::vector<std::uint64_t> passed = {};                             // … and its events so far
+    std::vector<new_partition> now = {};
+    std::uint64_t read_in_record = 0, read_again = 0;  // events
+
+    bool reads(const journal_record& r) const noexcept {
+      return !r.events.empty() && context.value_or(r.subject.context) == r.subject.context;
+    }
+    std::size_t partition_of(const journal_record& r, shard_position in) const noexcept;
+  };
+
+  void add_group(const std::string& group, const feed::offset_map& offsets, const system_declaration& system);
+  bool keeps_metadata(const reader& r, std::size_t partition) const;
+
+  const shard_change shards_;
+  std::vector<reader> readers_;
+  std::vector<std::string> unknown_topics_;  // as not_kept() says it
+};
+
+}  // namespace crema::storage

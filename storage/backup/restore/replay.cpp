@@ -1,0 +1,103 @@
+#include "storage/backup/restore/replay.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "storage/layout/layout.hpp"
+#include "storage/queries/queries.hpp"
+#include "storage/tables/format.hpp"
+
+namespace crema::storage {
+
+replay::replay(store& to, const system_declaration& system, const job_options& job, onto target)
+    : to_(to),
+      system_(system),
+      journal_(to, system),
+      keeps_times_(keeps_creation_times(*to.read())),
+      used_(system.contexts.size()),
+      committer_(job),
+      deriver_(job) {
+  if (target == onto::empty)
+    views_.emplace(to, writing_, system, job);
+  else
+    for (auto& numbers : used_) numbers.add_all_up_to(std::numeric_limits<std::uint64_t>::max());
+}
+
+void replay::take(batched_record r) {
+  end_ = std::max(end_, r.record->sequence + r.record->width());
+  taken_.push_back(std::move(r));
+  if (taken_.size() == record_batch_size) pass_on();
+}
+
+std::optional<std::string> replay::finish() {
+  pass_on();
+  deriver_.post([this] { flush(); });
+  deriver_.wait();
+  committer_.wait();
+  return views_ ? views_->finish() : std::nullopt;
+}
+
+void replay::pass_on() {
+  const auto records = std::make_shared<record_batch>(std::exchange(taken_, {}));
+  taken_.reserve(record_batch_size);
+  if (views_) views_->take(records);
+  deriver_.post([this, records] {
+    for (auto& r : *records) add(r.record, r.body);
+  });
+}
+
+void replay::add(const std::shared_ptr<journal_record>& r, std::string_view stored_body) {
+  constexpr std::size_t records_per_commit = 2048;
+  auto& item = open_.items.emplace_back();
+  item.record = r;
+  stored_body.empty() ? encode_body(*r, item.body, journal_.types()) : item.body.raw(stored_body);
+  if ((!r->events.empty() || r->idempotency) && !system_.contexts[r->subject.context].is_removed) derive(item, *r);
+  if (open_.items.size() == records_per_commit) flush();
+}
+
+void replay::flush() {
+  if (open_.items.empty()) return;
+  committer_.wait();
+  std::swap(open_, committing_);
+  committer_.post([this] {
+    const std::lock_guard lock(writing_);
+    journal_.write(committing_.items);
+  });
+  open_.items.clear();
+  open_.aggregates.clear();
+}
+
+replay::aggregate& replay::find(const context_declaration& context, std::uint64_t id) {
+  const auto [at, fresh] = open_.aggregates.try_emplace({context.index, id});
+  auto& a = at->second;
+  if (!fresh) return a;
+  if (used_[context.index].may_contain(id)) {
+    if (const auto recent = committing_.aggregates.find(at->first); recent != committing_.aggregates.end()) return a = recent->second;
+    const auto now = to_.read();
+    if (auto row = read_row(*now, *context.state, context.resource->id, id))
+      a = {std::move(row->row), row->version, false, row->created};
+    else if (auto archived = read_row(*now, *context.state, archive_of(context.id), id))
+      a = {std::move(archived->row), archived->version, true, archived->created};
+  }
+  used_[context.index].add(id);
+  if (!a.state) a.state = value(*context.state, context.state->make());
+  return a;
+}
+
+void replay::derive(commit_item& item, const journal_record& r) {
+  const auto& context = system_.contexts[r.subject.context];
+  if (context.state == nullptr)
+    throw storage_error(storage_errc::corrupt, "record " + std::to_string(r.sequence) + " names a context that this system does not have");
+  auto& a = find(context, r.subject.id);
+  if (a.version == 0 && keeps_times_) a.created = r.at;
+  const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};
+  if (r.events.empty()) return derive_same_row(item, before);
+  auto next = context.state->copy(a.state.data());
+  fold(context, next.get(), r.events);
+  const value after(*context.state, std::move(next));
+  derive_rows(item, before, after, r.version);
+  a = {after, r.version, context.archived && context.archived(after.data()), a.created};
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/layout/used_numbers.hpp"
+#include "storage/maintenance/view_writer.hpp"
+
+namespace crema::storage {
+
+/// Replays records into one store, and derives the same rows as a running node. One pipeline stage derives the rows, a second one commits
+/// them, and further ones build the views. One thread calls it.
+class replay {
+ public:
+  /// The views of a copy are left unchanged: they may lag its journal, and a node continues from their checkpoints.
+  enum class onto : bool { empty, copy };
+
+  replay(store& to, const system_declaration& system, const job_options& job, onto target = onto::empty);
+
+  /// Blocks while the stages are busy, and throws their exceptions.
+  void take(batched_record r);
+  /// The sequence after the last record.
+  std::uint64_t end() const noexcept { return end_; }
+  /// Commits the remaining records. Returns the result of view_writer::finish().
+  std::optional<std::string> finish();
+
+ private:
+  struct aggregate {
+    value state;
+    std::uint64_t version = 0;
+    bool archived = false;
+    timestamp created{};
+  };
+  struct batch {
+    std::vector<commit_item> items;
+    boost::unordered_flat_map<std::pair<std::uint16_t, std::uint64_t>, aggregate> aggregates;  // by context and number
+  };
+
+  void pass_on();
+  void add(const std::shared_ptr<journal_record>& r, std::string_view stored_body);
+  void flush();
+  aggregate& find(const context_declaration& context, std::uint64_t id);
+  void derive(commit_item& item, const journal_record& r);
+
+  store& to_;
+  const system_declaration& system_;
+  journal_writer journal_;
+  const bool keeps_times_;
+  batch open_, committing_;         // `to_` may have neither yet
+  std::vector<used_numbers> used_;  // by context
+  record_batch taken_;              // this and end_ belong to the calling thread
+  std::uint64_t end_ = journal_.next_sequence();
+  std::mutex writing_;
+  std::optional<view_writer> views_;
+  pipeline_stage committer_, deriver_;
+};
+
+}  // namespace crema::storage

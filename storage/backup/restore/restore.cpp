@@ -1,0 +1,541 @@
+// `restore`: resolves the target, then replays the journal into new data. On the way, records may be redistributed.
+// `restore_by_copy`: where none of that is needed, checks and copies the backup.
+#include "storage/backup/restore/restore.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <limits>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/text/program_name.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/encoding/json.hpp"
+#include "storage/backup/restore/backup_copy.hpp"
+#include "storage/backup/restore/group_offsets.hpp"
+#include "storage/backup/restore/redistribution.hpp"
+#include "storage/backup/restore/replay.hpp"
+#include "storage/journal/journal_follower.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/record.hpp"
+#include "storage/layout/schedule_marks.hpp"
+#include "storage/maintenance/progress_meter.hpp"
+#include "storage/maintenance/shard_set.hpp"
+#include "storage/queries/queries.hpp"
+#include "storage/tables/build_state.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/history.hpp"
+#include "storage/tables/reference_part.hpp"
+#include "storage/tables/restore_marks.hpp"
+#include "storage/tables/stored_schema.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+// Concurrent decisions may reach the journal out of order, and clocks are adjusted slightly. Smaller time differences are ignored.
+constexpr std::int64_t jitter_ms = 1000;
+constexpr std::size_t candidates_shown = 10;
+
+[[noreturn]] void refuse_record(std::uint64_t offset, const std::string& what) {
+  throw storage_error(storage_errc::corrupt, "record " + std::to_string(offset) + " " + what + "; restore up to it with --to " +
+                                                 std::to_string(offset - 1) + ", or from another backup");
+}
+
+// If the clock was set back, a time may match several positions in the journal. The operator must then choose.
+std::uint64_t end_by_time(const data_source& from, const system_declaration& system, timestamp time, timestamp now,
+                          timestamp complete_until) {
+  const auto types = system.catalog();
+  std::vector<std::pair<std::uint64_t, timestamp>> ends;  // the offset of a record's last event, and when it was recorded
+  auto earliest_ms = std::numeric_limits<std::int64_t>::max(), latest_ms = std::numeric_limits<std::int64_t>::min();
+  bool inside = false;      // of a run of records that are not later
+  bool is_reached = false;  // by a record of the last such run, or after it
+  for (merged_log log(from); const auto next = log.next();) {
+    const auto& raw = next->raw;
+    const auto offset = log.offset_of(*next);
+    if (!raw.intact())
+      refuse_record(offset, "of partition " + std::to_string(raw.partition) + " is damaged, so later records cannot be identified");
+    const auto record = decode_head(raw.sequence, raw.body, types);
+    earliest_ms = std::min(earliest_ms, record.at.ms);
+    latest_ms = std::max(latest_ms, record.at.ms);
+    if (record.at.ms <= time.ms) {
+      if (!inside) {
+        ends.emplace_back();
+        is_reached = false;
+      }
+      inside = true;
+      ends.back() = {offset + (std::max(record.events, 1U) - 1) * from.size(), record.at};
+    } else if (record.at.ms > time.ms + jitter_ms) {
+      inside = false;
+    }
+    if (record.at.ms >= time.ms) is_reached = true;
+  }
+  const auto asked = "--to " + to_iso_text(time);
+  const bool has_records = earliest_ms <= latest_ms;
+  if (!has_records) throw_format_error(asked + ": the journal has no records; leave --to out");
+  const auto range = "the records are from " + to_iso_text({earliest_ms}) + " to " + to_iso_text({latest_ms});
+  if (now.ms < time.ms) throw_format_error(asked + " is in the future; " + range);
+  if (ends.empty()) throw_format_error(asked + " is before the first record; " + range);
+  if (ends.size() == 1 && !is_reached && complete_until < time)
+    throw_format_error(asked + " is after the last record, of " + to_iso_text(ends.front().second) +
+                       ", so changes in between may be missing; use a later backup, or leave --to out to restore all of this one");
+  if (ends.size() == 1) return ends.front().first;
+  std::string list;
+  for (std::size_t i = 0; i < std::min(ends.size(), candidates_shown); ++i)
+    list += (i > 0 ? ", " : "") + std::to_string(ends[i].first) + " (" + to_iso_text(ends[i].second) + ")";
+  if (ends.size() > candidates_shown) list += ", and " + std::to_string(ends.size() - candidates_shown) + " more";
+  throw_format_error(asked + " occurred " + std::to_string(ends.size()) +
+                     " times, because the clock was set back in between; choose the last event to keep by its offset: " + list);
+}
+
+std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
+  constexpr std::uint64_t epoch_s_from = 1'000'000'000, epoch_ms_from = 1'000'000'000'000;  // 2001; before that nobody ran this
+  const auto last = merged_log(from).end_offset() - 1;
+  if (offset >= 1 && offset <= last) return offset;
+  const auto asked = "--to " + std::to_string(offset);
+  if (last == 0) throw_format_error(asked + ": the journal has no records; leave --to out");
+  std::string hint;
+  if (offset >= epoch_s_from && offset < 100 * epoch_ms_from) {
+    const auto ms = static_cast<std::int64_t>(offset >= epoch_ms_from ? offset : 1000 * offset);
+    hint = "; a time is written as " + to_iso_text({ms});
+  }
+  throw_format_error(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
+}
+
+// An earlier restore may have divided one record among shards. Its parts have the same sequence, and end a chain only together.
+std::uint64_t with_whole_record(const data_source& from, const type_catalog& types, std::uint64_t offset) {
+  const auto sequence = offset / from.size();
+  const auto is_part = [&](const store* s) {
+    try {
+      const auto r = read_record(*s->read(), sequence, types);
+      return r && std::ranges::count(r->causes, sequence, &record_ref::sequence) > 0;
+    } catch (const std::runtime_error&) { return false; }  // behind the target, the journal may be damaged
+  };
+  return from.size() > 1 && std::ranges::any_of(from, is_part) ? (sequence + 1) * from.size() - 1 : offset;
+}
+
+void check_empty(const store& to) {
+  const auto now = to.read();
+  if (being_created(*now) == initialization::restored)
+    throw_format_error(
+        "the data directory to restore into holds a restore that was not finished; remove it, or choose a new one with --data");
+  if (!is_empty(*now)) throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
+}
+
+void check_source(const data_source& from, const system_declaration& system) {
+  const auto shards = static_cast<shard_id>(from.size());
+  for (shard_id s = 0; s < shards; ++s) {
+    const auto now = from[s]->read();
+    if (!now->get(table::meta, "format"))
+      throw_format_error(with_program_name("there is no crema data to restore from; give the directory that 'crema backup' made"));
+    (void)catalog_of_source(*now, system);
+    require_shard_position(*now, {s, shards}, "the data to restore from");
+  }
+}
+
+// A receiver knows a repeated notification by its id, so that must not change with the history. False: the record has none to be noted.
+bool keep_notification_ids(journal_record& r, const history_list& histories) {
+  bool changed = false;
+  const auto keep = [&](stored_message& m) {
+    if (m.ref.where.partition != call_partition || m.first_history != 0) return;
+    m.first_id = m.external_id();
+    m.first_history = std::stoull(histories.of(m.first_id.sequence), nullptr, 16);
+    changed = true;
+  };
+  for (auto& m : r.messages) keep(m);
+  if (r.dead_lettered) keep(r.dead_lettered->message);
+  return changed;
+}
+
+// One pass over the records up to the target: follows their chains of checksums, and counts them.
+class checked_log {
+ public:
+  checked_log(const data_source& from, const restore_target& upto, const job_options& job, const std::string& doing)
+      : upto_(upto),
+        partitions_(partitions_of(*from.front())),
+        checksums_(from.size()),
+        log_(from),
+        progress_(job, doing, upto.sequence ? *upto.sequence + 1 : log_.end_offset()) {}
+
+  std::optional<merged_log::entry> next() {
+    const auto next = log_.next();
+    if (!next || (upto_.sequence && log_.offset_of(*next) > *upto_.sequence)) return std::nullopt;
+    const auto& [shard, raw] = *next;
+    if (raw.partition >= partitions_) refuse_record(raw.sequence, "belongs to an unknown partition");
+    if (!raw.intact() || raw.previous_checksum != checksums_[shard])
+      refuse_record(raw.sequence, "is damaged or does not follow the one before it");
+    checksums_[shard] = raw.checksum;
+    progress_.reach(log_.offset_of(*next));
+    return next;
+  }
+
+  std::uint64_t last_checksum(shard_id shard) const { return checksums_[shard]; }
+
+  void count(const journal_record& r, shard_id shard) {
+    ++report_.records;
+    ++records_of_[r.subject.context];
+    report_.last_offset = (r.sequence + r.width() - 1) * checksums_.size() + shard;
+    report_.last_time = r.at;
+  }
+
+  restore_report report(const system_declaration& system) {
+    for (const auto& [context, records] : records_of_) report_.records_of[context_name(system, context)] = records;
+    return report_;
+  }
+
+ private:
+  const restore_target& upto_;
+  const std::uint16_t partitions_;
+  std::vector<std::uint64_t> checksums_;  // of the last record, by shard
+  merged_log log_;
+  progress_meter progress_;
+  std::map<std::uint16_t, std::uint64_t> records_of_;
+  restore_report report_;
+};
+
+// Brings all shards to the same sequence. The next restore would omit records beyond the common end.
+void end_equally(std::deque<replay>& shards, timestamp at) {
+  journal_record last;
+  last.at = at;
+  for (const auto& s : shards) last.sequence = std::max(last.sequence, s.end() - 1);
+  for (auto& s : shards)
+    if (s.end() <= last.sequence) s.take({std::make_shared<journal_record>(last)});
+}
+
+std::uint64_t highest_number(const data_source& from, std::string_view key) {
+  std::uint64_t highest = 0;
+  for (const auto* const s : from) highest = std::max(highest, read_number(*s->read(), table::meta, key).value_or(0));
+  return highest;
+}
+
+struct omitted_events {
+  std::uint64_t count = 0;
+  std::int64_t earliest_ms = std::numeric_limits<std::int64_t>::max();
+};
+
+// The events after the cut, which merged_log omits.
+omitted_events events_behind_cut(const data_source& from, const type_catalog& types) {
+  const merged_log log(from);
+  omitted_events events;
+  for (shard_id s = 0; s < from.size(); ++s) {
+    const auto now = from[s]->read();
+    const auto end = log.end_of(s);
+    if (next_sequence(*now) == end) continue;
+    journal_follower(types, end).scan(*now, [&](const raw_record& raw) {
+      if (const auto head = raw.intact() ? decode_head(raw.sequence, raw.body, types) : record_head{}; head.events > 0)
+        events = {events.count + head.events, std::min(events.earliest_ms, head.at.ms)};
+      return true;
+    });
+  }
+  return events;
+}
+
+// All of a restore but the writing of records, so that a dry run reports the same.
+class conversion {
+ public:
+  /// Gets each record with its new shard.
+  using writer = std::function<void(batched_record)>;
+
+  conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
+      : from_(from), system_(system), upto_(upto), job_(job) {
+    check_source(from, system);
+    const auto last = from.back()->read();  // the first may be the coordination shard, which has no schema
+    change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*last, system) || has_split_changed(*last, system)};
+    groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
+    for (const auto* const s : from) histories_.emplace_back(*s);
+  }
+
+  /// Once. `doing` is what the progress of the last pass is called.
+  restore_report run(const std::string& doing, const writer& write) {
+    const auto give = [&](batched_record one) {
+      const auto& r = *one.record;
+      const auto shard = one.shard;
+      groups_->take_new(r, shard);
+      dead_letters_ = dead_letters_ + (r.dead_lettered ? 1 : 0) - r.dead_letters_removed.size();
+      write(std::move(one));
+    };
+    if (change_.moves()) {
+      const auto read_all = [&](const record_consumer& take, bool is_last) {
+        read(is_last ? doing : looking, is_last, [&](const batched_record& one) { take(std::move(*one.record), one.shard); });
+      };
+      shard_map_ = redistribute(system_, change_, partitions_of(*from_.front()), read_all, [&](journal_record r, shard_id shard) {
+        give({std::make_shared<journal_record>(std::move(r)), {}, shard});
+      });
+    } else {
+      read(doing, true, give);
+    }
+    complete_report();
+    if (highest_number(from_, forgotten_key()) > 0)
+      report_.not_kept.emplace_back("the age of idempotency keys: expired ones are valid again for runtime.idempotencyHours");
+    return report_;
+  }
+
+  /// In place of run(), for records that are copied as they are. It decodes only their heads.
+  restore_report check(const std::string& doing) {
+    checked_log log(from_, upto_, job_, doing);
+    for (journal_record r; const auto next = log.next();) {
+      const auto head = decode_head(next->raw.sequence, next->raw.body, types_);
+      r.sequence = head.sequence;
+      r.at = head.at;
+      r.subject.context = head.context;
+      r.subject.id = head.id;
+      r.events.resize(head.events);
+      log.count(r, next->shard);
+      groups_->take_old(r, next->shard);
+      groups_->take_new(r, next->shard);
+    }
+    for (shard_id s = 0; s < from_.size(); ++s)
+      if (log.last_checksum(s) != read_chain_end(*from_[s]->read()).checksum)
+        refuse_record(log.report(system_).last_offset + 1, "is missing at the end of the journal");
+    report_ = log.report(system_);
+    complete_report();
+    return report_;
+  }
+
+  /// Call after run() or check(). Writes the data that the records do not imply: where old numbers live, that none is allocated twice,
+  /// which contexts are stopped, the offsets of consumer groups, the progress of schedules, and that this is a restore.
+  void write_notes(store& to, shard_id shard, timestamp now) const {
+    const auto tx = to.write();
+    if (change_.moves())
+      shard_map::write(*tx, shard_map_, shard, system_);
+    else
+      shard_map::copy(*from_[shard]->read(), types_, *tx, system_);
+    for (const auto& c : system_.contexts) {
+      const auto key = counter_key(c.id);
+      const auto own = read_number(*tx, table::meta, key).value_or(0);
+      const auto old = read_number(*tx, table::meta, allocated_before_key(c.id)).value_or(0);
+      const auto named = from_.cut.last_numbers.contains(c.index) ? from_.cut.last_numbers.at(c.index) : 0;
+      if (const auto allocated = std::max({old, named, change_.moves() ? highest_number(from_, key) : 0}); allocated > own)
+        tx->put(table::meta, key, number_key(allocated));
+    }
+    for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(system_.context_named(context)), "1");
+    if (shard == 0) groups_->write(*tx);
+    keep_schedule_marks(*tx, shard);
+    if (!report_.paused.empty() || !system_.schedules.empty())
+      record_restore(*tx, {{std::max(now.ms, report_.last_time.ms + 1)}, report_.last_time});
+    tx->commit();
+  }
+
+  static constexpr const char* looking = "reading the journal";
+
+ private:
+  // The journal has the due times that were sent. This adds when a schedule began, or last had no command.
+  void keep_schedule_marks(transaction& tx, shard_id shard) const {
+    for (const auto& schedule : system_.schedules) {
+      if (!fires_in(system_, schedule, {shard, change_.then})) continue;
+      std::optional<schedule_mark> before;
+      for (std::size_t s = 0; !before && s < from_.size(); ++s) before = read_schedule_mark(*from_[s]->read(), schedule.name);
+      const auto sent = read_schedule_mark(tx, schedule.name);
+      if (!before || (sent && before->was_sent)) continue;
+      auto at = timestamp{before->at.ms - (before->was_sent ? 1 : 0)};
+      if (upto_.sequence) at = std::min(at, report_.last_time);
+      if (!sent || sent->at < at) tx.put(table::meta, schedule_key(schedule.name), schedule_mark{at}.encode());
+    }
+  }
+
+  void complete_report() {
+    for (const auto& c : system_.contexts)
+      if (std::ranges::any_of(from_, [&](const store* s) { return s->read()->get(table::meta, stopped_key(c)).has_value(); }))
+        report_.stopped.push_back(c.name);
+    for (const auto& c : system_.contexts)
+      if (c.service) report_.paused.push_back(c.name);
+    for (const auto& found : from_.cut.inconsistencies)
+      if (!upto_.sequence || found.offset <= *upto_.sequence) report_.inconsistent.push_back(found.text);
+    list_lost_events();
+    list_other_losses();
+  }
+
+  restore_report walk(const std::string& doing, const writer& visit) const {
+    checked_log log(from_, upto_, job_, doing);
+    const auto next = [&] { return log.next(); };
+    decode_records(types_, job_, next, [&](const std::shared_ptr<record_batch>& batch) {
+      for (auto& one : *batch) {
+        log.count(*one.decoded(), one.shard);
+        visit(std::move(one));
+      }
+    });
+    return log.report(system_);
+  }
+
+  // A sender consumes a message at a later sequence than its receiver records it. A receiver drops what it has already.
+  bool may_be_lost(const outbox_ref& consumed, const journal_record& by) const {
+    const auto to = destination_shard(consumed.where);
+    return to && !from_.cut.ends.empty() && by.sequence >= from_.cut.ends.at(*to) && consumed.id.sequence != by.sequence;
+  }
+
+  void read(const std::string& doing, bool is_last, const writer& take) {
+    report_ = walk(doing, [&](batched_record one) {
+      auto& r = *one.record;
+      if (is_last) groups_->take_old(r, one.shard);
+      if (std::erase_if(r.consumed, [&](const outbox_ref& c) { return may_be_lost(c, r); }) > 0) one.body.clear();
+      if (keep_notification_ids(r, histories_[one.shard])) one.body.clear();
+      take(std::move(one));
+    });
+  }
+
+  // Behind a target, the journal may be damaged, so it is not read.
+  void list_lost_events() {
+    if (upto_.sequence) {
+      const auto goes_on = [&](const store* s) { return next_sequence(*s->read()) - 1 > report_.last_offset / from_.size(); };
+      if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
+        report_.not_kept.push_back("the events after offset " + std::to_string(report_.last_offset) + " (--to)");
+    } else if (const auto events = events_behind_cut(from_, types_).count; events > 0) {
+      report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment at which the shards agree");
+    }
+  }
+
+  void list_other_losses() {
+    auto& all = report_.not_kept;
+    all.emplace_back("the history: members of groups join again, and a reader that keeps its own position must start over");
+    for (auto& what : groups_->not_kept()) all.push_back(std::move(what));
+    if (!change_.moves()) return;
+    for (const auto& v : system_.views)
+      if (highest_number(from_, view_number_key(v.resource.id.id)) > 0)
+        all.push_back("the numbers of the rows of /" + v.resource.collection);
+    if (dead_letters_ > 0 && (change_.before > 1 || change_.keys_change)) all.emplace_back("the numbers of the dead letters");
+    if (change_.before > 1) all.emplace_back("the order of existing rows: lists may show them by number instead of by time");
+  }
+
+  const data_source& from_;
+  const system_declaration& system_;
+  const restore_target& upto_;
+  const job_options& job_;
+  const type_catalog types_ = system_.catalog();
+  shard_change change_;
+  std::unique_ptr<group_offsets> groups_;
+  std::vector<history_list> histories_;  // by shard
+  restored_placement shard_map_;
+  std::size_t dead_letters_ = 0;
+  restore_report report_;
+};
+
+// Throws needs_replay where a replay would lead to other data than these.
+void require_nothing_to_change(const data_source& from, const system_declaration& system) {
+  for (const auto* const s : from) {
+    const auto now = s->read();
+    if (!is_backup(*now)) throw needs_replay("this is a node's data directory, not a backup");
+    if (has_split_changed(*now, system)) throw needs_replay("the split into microservices changes");
+    if (!is_coordination_shard(system, read_shard_position(*now).shard) && stored_digest(*now) != declaration_digest(system))
+      throw needs_replay("the backup is from another version of the system");
+    if (being_created(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
+    if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("the shards end at different offsets");
+  }
+}
+
+// Reading a value compares its checksum.
+void check_values_beside_the_journal(const data_source& from) {
+  for (const auto* const s : from) {
+    const auto now = s->read();
+    (void)now->count(table::index);  // reads each block without unpacking it
+    for (std::size_t i = 0; i < table_count; ++i)
+      if (const auto t = static_cast<table>(i); t != table::journal && t != table::index)
+        for (const auto at = now->open(t); at->next();) (void)at->value();
+  }
+}
+
+// A replay reads little but the journal, and refuses the backup if that little is damaged.
+void replay_if_damaged(const std::function<void()>& step) try { step(); } catch (const storage_error& e) {
+  if (e.code() != storage_errc::corrupt && e.code() != storage_errc::format) throw;
+  const std::string what = e.what();
+  throw needs_replay("the backup is damaged: " + what.substr(0, what.find(';')));  // without the advice to restore
+}
+
+// Also drops the notes that a replay would not have, or writes anew.
+void begin_restored_history(store& copy, std::uint64_t history) {
+  const auto tx = copy.write();
+  begin_history(*tx, history);
+  for (const auto prefix : std::initializer_list<std::string_view>{feed_notes_prefix, "paused:", "reference/", "restored"}) {
+    const auto at = tx->open(table::meta);
+    for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
+      tx->erase(table::meta, std::string(at->key()));
+  }
+  tx->commit();
+}
+
+}  // namespace
+
+restore_target resolve_target(const data_source& from, const system_declaration& system, const restore_target& target, timestamp now,
+                              timestamp complete_until) {
+  if (!target.sequence && !target.time) return {};
+  for (const auto* const s : from) (void)catalog_of_source(*s->read(), system);
+  if (target.sequence) return {with_whole_record(from, system.catalog(), checked_offset(from, *target.sequence)), {}};
+  return {end_by_time(from, system, *target.time, now, complete_until), {}};
+}
+
+timestamp restorable_until(const data_source& from, const system_declaration& system, timestamp copied_until) {
+  check_source(from, system);
+  return std::min(copied_until, timestamp{events_behind_cut(from, system.catalog()).earliest_ms - 1});
+}
+
+restore_report plan_restore(const data_source& from, const system_declaration& system, const restore_target& resolved,
+                            const job_options& job, shard_id shards) {
+  conversion records(from, system, resolved, shards == 0 ? static_cast<shard_id>(from.size()) : shards, job);
+  return records.run(conversion::looking, [](const batched_record&) {});
+}
+
+restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
+                       const restore_target& resolved, const job_options& job, timestamp now) {
+  for (const auto* const s : to) check_empty(*s);
+  conversion records(from, system, resolved, static_cast<shard_id>(to.size()), job);
+  const auto partitions = partitions_of(*from.front());
+  const auto shards = static_cast<shard_id>(to.size());
+  for (shard_id s = 0; s < shards; ++s) prepare_to_restore(*to[s], system, partitions, new_history + s, {s, shards});
+
+  std::deque<replay> into;
+  for (auto* const s : to) {
+    inherit_ancestors(*s, *from.front()->read());
+    inherit_creation_times(*s, *from.front()->read());
+    store_fixed_settings(*s, read_fixed_settings(*from.front()->read()));
+    into.emplace_back(*s, system, job);
+  }
+  auto report = records.run("replaying", [&](batched_record r) {
+    auto& shard = into[r.shard];
+    shard.take(std::move(r));
+  });
+  end_equally(into, report.last_time);
+  std::optional<std::string> view_failure;
+  for (auto& shard : into)
+    if (auto failure = shard.finish()) view_failure = std::move(failure);
+  for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s, now);
+  if (shards > 1) {
+    shard_map::write_list(to, system);
+    copy_reference_parts(to, system);
+  }
+  for (auto* const s : to) end_initialization(*s);
+  if (view_failure) throw std::runtime_error(*view_failure);
+  return report;
+}
+
+restore_report restore_by_copy(const data_source& from, const std::vector<std::filesystem::path>& backup,
+                               const std::vector<std::filesystem::path>& to, const node_store_options& options,
+                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now) {
+  check_source(from, system);
+  replay_if_damaged([&] { require_nothing_to_change(from, system); });
+  const restore_target everything;
+  conversion records(from, system, everything, static_cast<shard_id>(from.size()), job);
+  backup_copy files(to, options, job);
+  pipeline_stage values(job);
+  replay_if_damaged([&] {
+    values.post([&] { check_values_beside_the_journal(from); });
+    files.start(backup);
+  });
+  auto report = records.check("checking the backup");
+  replay_if_damaged([&] {
+    values.wait();
+    files.wait(job);
+  });
+  const auto copies = files.finish();
+  for (shard_id s = 0; s < copies.size(); ++s) {
+    begin_restored_history(*copies[s], new_history + s);
+    records.write_notes(*copies[s], s, now);
+  }
+  if (copies.size() > 1) copy_reference_parts(data_target(copies), system);
+  for (const auto& s : copies) end_initialization(*s);
+  return report;
+}
+
+}  // namespace crema::storage

@@ -1,0 +1,587 @@
+#include "storage/layout/record.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+#include <cstring>
+
+#include "core/encoding/codec.hpp"
+#include "core/encoding/principal_codec.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+// Parts of a record body, by tag: a part that is absent takes no bytes. FROZEN.
+enum part : std::uint8_t {
+  part_end = 0,
+  part_event = 1,
+  part_message = 2,
+  part_consumed = 3,
+  part_confirmed = 4,
+  part_fired = 5,
+  part_hold = 6,
+  part_idempotency = 7,
+  part_dead_lettered = 8,
+  part_dead_letters_removed = 9,
+  part_arrived_from = 10,
+  part_cancelled = 11,
+  part_scheduled = 12,
+  part_cause = 13,
+};
+
+void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
+std::uint16_t read_context(wire::reader& in, const type_catalog& types) { return index_of_context(types, in.varint()); }
+
+void put_address(wire::writer& out, const address& a, const type_catalog& types) {
+  const auto context = to_number(types.contexts.at(a.context));
+  out.write(3 * wire::varint_bytes_max + a.key.size(), [&](char* to) {
+    to = wire::write_varint(wire::write_varint(wire::write_varint(to, context), a.id), a.key.size());
+    return std::copy(a.key.begin(), a.key.end(), to);
+  });
+}
+
+template <class Address>
+void read_address(wire::reader& in, Address& a, const type_catalog& types) {
+  a.context = read_context(in, types);
+  a.id = in.varint();
+  a.key = in.bytes();
+}
+
+template <class Address>
+void read_address_or(wire::reader& in, bool is_written, Address& a, const Address& otherwise, const type_catalog& types) {
+  if (is_written)
+    read_address(in, a, types);
+  else
+    a = otherwise;
+}
+
+void put_message_id(wire::writer& out, const message_id& id) {
+  out.varint(id.sequence);
+  out.varint(id.index);
+}
+
+// Braces, unlike the arguments of a call, are evaluated from left to right.
+message_id read_message_id(wire::reader& in) { return {.sequence = in.varint(), .index = static_cast<std::uint32_t>(in.varint())}; }
+
+void put_ref(wire::writer& out, const outbox_ref& r, const type_catalog& types) {
+  put_context(out, r.where.context, types);
+  out.varint(r.where.partition);
+  put_message_id(out, r.id);
+}
+
+outbox_ref read_ref(wire::reader& in, const type_catalog& types) {
+  const lane where{.context = read_context(in, types), .partition = static_cast<std::uint16_t>(in.varint())};
+  return {where, read_message_id(in)};
+}
+
+void put_key(wire::writer& out, const idempotency_key& k) {
+  out.raw(as_bytes(k.key));
+  out.fixed64(k.fingerprint);
+}
+
+idempotency_key read_key(wire::reader& in) {
+  idempotency_key k;
+  for (auto& b : k.key) b = in.byte();
+  k.fingerprint = in.fixed64();
+  return k;
+}
+
+// Flags of a dead-lettered request. FROZEN.
+constexpr unsigned request_creates = 1, request_has_version = 2, request_has_key = 4, request_has_owners = 8;
+
+void put_request(wire::writer& out, const dead_letter& d) {
+  const unsigned flags = (d.creates ? request_creates : 0U) | (d.expected_version ? request_has_version : 0U) |
+                         (d.idempotency ? request_has_key : 0U) | (d.owners.empty() ? 0U : request_has_owners);
+  out.byte(static_cast<char>(flags));
+  if (d.expected_version) out.varint(*d.expected_version);
+  if (d.idempotency) put_key(out, *d.idempotency);
+  if (!d.owners.empty()) out.raw(encode_owner_claims(d.owners));
+}
+
+void read_request(wire::reader& in, dead_letter& d) {
+  const unsigned flags = in.byte();
+  if (flags > (request_creates | request_has_version | request_has_key | request_has_owners))
+    throw decode_error("a dead request has an unknown flag");
+  d.creates = (flags & request_creates) != 0;
+  if ((flags & request_has_version) != 0) d.expected_version = in.varint();
+  if ((flags & request_has_key) != 0) d.idempotency = read_key(in);
+  if ((flags & request_has_owners) != 0) d.owners = read_owner_claims(in);
+}
+
+// The record or hold that carries a message or a hold. What they have in common with it is not written again.
+struct bearer {
+  const address& subject;
+  const address& correlation;
+  const trace_context& trace;
+  const crema::principal& principal;
+};
+
+template <class RecordOrHold>
+bearer bearer_of(const RecordOrHold& r) {
+  return {r.subject, r.correlation, r.trace, r.principal};
+}
+
+const address no_address;
+const trace_context no_trace;
+const principal no_principal{};
+constexpr bearer nobody{no_address, no_address, no_trace, no_principal};
+// For writing. No address equals this one, so each is written: an implied context would be whichever is declared first.
+const address unlike_any{0xFFFF, 0, {}};
+constexpr bearer alone{unlike_any, unlike_any, no_trace, no_principal};
+
+// How something differs from its bearer. A varint, so a byte in most cases: what is rare has the high numbers. FROZEN.
+enum difference_flag : std::uint32_t {
+  is_compensating = 1,
+  is_sampled = 2,
+  other_trace_id = 4,
+  other_span_id = 8,
+  other_subject = 16,  // of a message: its sender
+  other_correlation = 32,
+  is_timer = 64,
+  other_lane_context = 128,
+  other_trace_state = 256,
+  has_first_id = 512,
+  has_first_history = 1024,
+  has_call = 2048,
+  is_external_fact = 4096,
+  has_timer_name = 8192,
+  cancels_timer = 16384,
+  is_sweep = 32768,
+  other_principal = 65536,
+  is_due_at_instant = 131072,
+  has_remote_asker = 262144,
+};
+constexpr unsigned conversation_flags =
+    other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state | other_principal;
+
+std::string_view state_of(const trace_context& t) { return t.state ? std::string_view(*t.state) : std::string_view(); }
+
+template <std::size_t N>
+void read_id(wire::reader& in, std::array<std::uint8_t, N>& id) {
+  std::memcpy(id.data(), in.take(N).data(), N);
+}
+
+// With a constant size, this is inlined, unlike operator==.
+template <std::size_t N>
+bool differ(const std::array<std::uint8_t, N>& a, const std::array<std::uint8_t, N>& b) {
+  return std::memcmp(a.data(), b.data(), N) != 0;
+}
+
+unsigned differences(const bearer& own, const bearer& by) {
+  unsigned flags = 0;
+  if (own.trace.sampled) flags |= is_sampled;
+  if (differ(own.trace.trace_id, by.trace.trace_id)) flags |= other_trace_id;
+  if (differ(own.trace.span_id, by.trace.span_id)) flags |= other_span_id;
+  if (&own.subject != &by.subject && own.subject != by.subject) flags |= other_subject;
+  if (own.correlation != by.correlation) flags |= other_correlation;
+  if (own.trace.state != by.trace.state && state_of(own.trace) != state_of(by.trace)) flags |= other_trace_state;
+  if (own.principal != by.principal) flags |= other_principal;
+  return flags;
+}
+
+void put_differences(wire::writer& out, unsigned flags, const bearer& own, const type_catalog& types) {
+  if ((flags & other_subject) != 0) put_address(out, own.subject, types);
+  if ((flags & other_correlation) != 0) put_address(out, own.correlation, types);
+  if ((flags & other_trace_id) != 0) out.raw(as_bytes(own.trace.trace_id));
+  if ((flags & other_span_id) != 0) out.raw(as_bytes(own.trace.span_id));
+  if ((flags & other_trace_state) != 0) out.bytes(state_of(own.trace));
+  if ((flags & other_principal) != 0) put_principal(out, own.principal);
+}
+
+void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
+  if ((flags & other_trace_id) != 0) read_id(in, trace.trace_id);
+  if ((flags & other_span_id) != 0) read_id(in, trace.span_id);
+  if ((flags & other_trace_state) != 0) {
+    const auto state = in.bytes();
+    trace.state = state.empty() ? nullptr : std::make_shared<const std::string>(state);
+  }
+  trace.sampled = (flags & is_sampled) != 0;
+}
+
+// Reads the output of put_differences, and takes the other fields from the bearer.
+template <class MessageOrHold>
+void read_differences(wire::reader& in, unsigned flags, address& subject, MessageOrHold& own, const bearer& by, const type_catalog& types) {
+  read_address_or(in, (flags & other_subject) != 0, subject, by.subject, types);
+  read_address_or(in, (flags & other_correlation) != 0, own.correlation, by.correlation, types);
+  own.trace = by.trace;
+  read_trace(in, flags, own.trace);
+  own.principal = (flags & other_principal) != 0 ? read_principal(in) : principal(by.principal);
+}
+
+unsigned read_flags(wire::reader& in, std::uint64_t known) {
+  const auto flags = in.varint();
+  if ((flags & ~known) != 0) throw decode_error("a record has unknown flags " + std::to_string(flags));
+  return static_cast<unsigned>(flags);
+}
+
+void put_call(wire::writer& out, const stored_call& c) {
+  out.bytes(c.key);
+  out.varint(static_cast<std::uint64_t>(c.recorded_at.ms));
+  out.bytes(c.request.method);
+  out.bytes(c.request.target);
+  out.varint(c.request.headers.size());
+  for (const auto& h : c.request.headers) {
+    out.bytes(h.name);
+    out.bytes(h.value);
+  }
+  out.bytes(c.request.body);
+}
+
+stored_call read_call(wire::reader& in) {
+  stored_call c;
+  c.key = in.bytes();
+  c.recorded_at.ms = static_cast<std::int64_t>(in.varint());
+  c.request.method = in.bytes();
+  c.request.target = in.bytes();
+  for (auto n = in.varint(); n > 0; --n) c.request.headers.push_back({std::string(in.bytes()), std::string(in.bytes())});
+  c.request.body = in.bytes();
+  return c;
+}
+
+// A message without its number: that is its record's, or stands before it.
+void put_message(wire::writer& out, const stored_message& m, const bearer& by, const type_catalog& types) {
+  const bearer own{m.from, m.correlation, m.trace, m.principal};
+  unsigned flags = differences(own, by);
+  if (m.compensating) flags |= is_compensating;
+  if (m.due_ms > 0) flags |= m.is_due_at_instant ? is_timer | is_due_at_instant : is_timer;
+  if (m.ref.where.context != m.to.context) flags |= other_lane_context;
+  if (m.first_id.sequence != 0) flags |= has_first_id;
+  if (m.first_history != 0) flags |= has_first_history;
+  if (m.call) flags |= has_call;
+  if (m.is_external_fact) flags |= is_external_fact;
+  if (!m.timer_name.empty()) flags |= m.payload ? has_timer_name : has_timer_name | cancels_timer;
+  if (m.sweep_cursor) flags |= is_sweep;
+  out.varint(flags);
+  put_differences(out, flags, own, types);
+  if ((flags & is_timer) != 0) out.varint(static_cast<std::uint64_t>(m.due_ms));
+  if ((flags & other_lane_context) != 0) put_context(out, m.ref.where.context, types);
+  if ((flags & has_first_id) != 0) put_message_id(out, m.first_id);
+  if ((flags & has_first_history) != 0) out.fixed64(m.first_history);
+  out.varint(m.ref.where.partition);
+  put_address(out, m.to, types);
+  out.varint(m.causation);
+  if ((flags & cancels_timer) == 0) encode_value(m.payload, out);
+  if (m.call) put_call(out, *m.call);
+  if ((flags & has_timer_name) != 0) out.bytes(m.timer_name);
+  if (m.sweep_cursor) out.bytes(*m.sweep_cursor);
+}
+
+stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
+  const auto flags =
+      read_flags(in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id |
+                         has_first_history | has_call | is_external_fact | has_timer_name | cancels_timer | is_sweep | is_due_at_instant);
+  stored_message m;
+  read_differences(in, flags, m.from, m, by, types);
+  m.compensating = (flags & is_compensating) != 0;
+  if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
+  if ((flags & other_lane_context) != 0) m.ref.where.context = read_context(in, types);
+  if ((flags & has_first_id) != 0) m.first_id = read_message_id(in);
+  if ((flags & has_first_history) != 0) m.first_history = in.fixed64();
+  m.ref.where.partition = static_cast<std::uint16_t>(in.varint());
+  read_address(in, m.to, types);
+  if ((flags & other_lane_context) == 0) m.ref.where.context = m.to.context;
+  m.causation = in.varint();
+  if ((flags & cancels_timer) == 0) m.payload = decode_value(in, types);
+  m.is_due_at_instant = (flags & is_due_at_instant) != 0;
+  m.is_external_fact = (flags & is_external_fact) != 0;
+  if ((flags & has_call) != 0) m.call = std::make_shared<const stored_call>(read_call(in));
+  if ((flags & has_timer_name) != 0) m.timer_name = in.bytes();
+  if ((flags & is_sweep) != 0) m.sweep_cursor = std::make_shared<const std::string>(in.bytes());
+  return m;
+}
+
+// Only a hold has messages without a payload.
+stored_message read_whole_message(wire::reader& in, const bearer& by, const type_catalog& types) {
+  auto m = read_message(in, by, types);
+  if (!m.payload) throw decode_error("a message has no payload");
+  return m;
+}
+
+void put_hold(wire::writer& out, const hold& h, const bearer& by, const type_catalog& types) {
+  const auto flags = differences(bearer_of(h), by) | (h.asker ? has_remote_asker : 0U);
+  out.varint(flags);
+  put_differences(out, flags, bearer_of(h), types);
+  out.byte(h.undo ? '\1' : '\0');
+  if (h.undo) encode_value(h.undo, out);
+  out.varint(h.messages.size());
+  for (const auto& m : h.messages) put_message(out, m, bearer_of(h), types);
+  if (!h.asker) return;
+  out.varint(h.asker->shard);
+  out.varint(h.asker->ask.epoch);
+  out.varint(h.asker->ask.number);
+  out.fixed64(h.asker->path);
+  put_context(out, h.asker->context, types);
+  out.varint(h.asker->id);
+}
+
+hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
+  hold h;
+  const auto flags = read_flags(in, conversation_flags | other_subject | has_remote_asker);
+  read_differences(in, flags, h.subject, h, by, types);
+  if (in.byte() != 0) h.undo = decode_value(in, types);
+  for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, bearer_of(h), types));
+  if ((flags & has_remote_asker) != 0)
+    h.asker = std::make_shared<const remote_asker>(
+        remote_asker{static_cast<shard_id>(in.varint()), {in.varint(), in.varint()}, in.fixed64(), read_context(in, types), in.varint()});
+  return h;
+}
+
+// `Head`: a journal_record, or what has these members of it.
+template <class Head>
+void read_before_parts(Head& r, wire::reader& in, const type_catalog& types) {
+  const auto flags = read_flags(in, conversation_flags | is_compensating);
+  r.at.ms = static_cast<std::int64_t>(in.varint());
+  read_address(in, r.subject, types);
+  read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject, types);
+  read_trace(in, flags, r.trace);
+  if ((flags & other_principal) != 0) r.principal = read_principal(in);
+  r.compensating = (flags & is_compensating) != 0;
+  r.previous = in.varint();
+  r.version = in.varint();
+  r.causation = in.varint();
+}
+
+void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const bearer& by, const type_catalog& types) {
+  switch (which) {
+    case part_event: r.events.push_back(decode_value(in, types)); break;
+    case part_message: r.messages.push_back(read_whole_message(in, by, types)); break;
+    case part_consumed: r.consumed.push_back(read_ref(in, types)); break;
+    case part_confirmed: r.confirmed.push_back(read_ref(in, types)); break;
+    case part_fired: {
+      const auto due = static_cast<std::int64_t>(in.varint());
+      r.fired.emplace_back(due, read_message_id(in));
+      break;
+    }
+    case part_hold: r.held = read_hold(in, by, types); break;
+    case part_idempotency: r.idempotency = read_key(in); break;
+    case part_dead_lettered: r.dead_lettered = decode_dead_letter(in.bytes(), types); break;
+    case part_dead_letters_removed: r.dead_letters_removed.push_back(in.varint()); break;
+    case part_arrived_from: r.arrived_from = static_cast<shard_id>(in.varint()); break;
+    case part_cancelled: r.cancelled.push_back({static_cast<std::int64_t>(in.varint()), read_ref(in, types)}); break;
+    case part_scheduled: r.scheduled = scheduled_time{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}}; break;
+    case part_cause: r.causes.push_back({static_cast<shard_id>(in.varint()), in.varint()}); break;
+    default: throw decode_error("a record has an unknown part " + std::to_string(which));
+  }
+}
+
+}  // namespace
+
+stored_message verdict_on(record_ref step, std::uint16_t context, bool discards) {
+  stored_message m;
+  m.ref.where = lane_to_shard(context, step.shard);
+  m.to.context = m.from.context = m.correlation.context = context;
+  m.payload = value::of(verdict{static_cast<std::int64_t>(step.sequence), discards});
+  return m;
+}
+
+std::vector<stored_message> discards_of(const hold& step) {
+  std::vector<stored_message> all;
+  for (const auto& m : step.messages)
+    if (const auto* const v = m.payload.as<verdict>(); v != nullptr && destination_shard(m.ref.where))
+      all.emplace_back(m).payload = value::of(verdict{v->hold, true});
+  return all;
+}
+
+journal_record record_of_verdict(const outbox_ref& where, const hold& step, bool discards, timestamp at) {
+  journal_record r;
+  r.partition = where.where.partition;
+  r.at = at;
+  r.subject = step.subject;
+  r.causation = where.id.sequence;
+  r.correlation = step.correlation;
+  r.trace = step.trace;
+  r.principal = step.principal;
+  (discards ? r.consumed : r.confirmed).push_back(where);
+  r.messages = discards ? discards_of(step) : step.messages;
+  std::erase_if(r.messages, [&](const stored_message& m) { return step.leaves_to_asker(m); });
+  return r;
+}
+
+void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types) {
+  put_message_id(out, m.ref.id);
+  put_message(out, m, alone, types);
+}
+
+void encode_message(const stored_message& m, std::string& out, const type_catalog& types) {
+  wire::writer whole;
+  encode_message(m, whole, types);
+  out.append(whole.view());
+}
+
+stored_message decode_message(wire::reader& in, const type_catalog& types) {
+  const auto id = read_message_id(in);
+  auto m = read_whole_message(in, nobody, types);
+  m.ref.id = id;
+  return m;
+}
+
+void encode_hold(const hold& h, wire::writer& out, const type_catalog& types) { put_hold(out, h, alone, types); }
+
+std::string encode_hold(const hold& h, const type_catalog& types) {
+  wire::writer out;
+  encode_hold(h, out, types);
+  return out.str();
+}
+
+hold decode_hold(std::string_view bytes, const type_catalog& types) {
+  wire::reader in(bytes);
+  return read_hold(in, nobody, types);
+}
+
+std::string encode_dead_letter(const dead_letter& d, const type_catalog& types) {
+  wire::writer out;
+  encode_message(d.message, out, types);
+  out.bytes(d.error);
+  out.varint(d.attempts);
+  out.varint(static_cast<std::uint64_t>(d.at.ms));
+  out.byte(static_cast<char>(d.was));
+  if (d.was == dead_letter_kind::request) put_request(out, d);
+  return out.str();
+}
+
+dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types) {
+  wire::reader in(bytes);
+  dead_letter d;
+  d.message = decode_message(in, types);
+  d.error = in.bytes();
+  d.attempts = static_cast<std::uint32_t>(in.varint());
+  d.at.ms = static_cast<std::int64_t>(in.varint());
+  const auto was = in.byte();
+  if (was > static_cast<std::uint8_t>(dead_letter_kind::ask)) throw decode_error("a dead letter is of an unknown kind");
+  d.was = static_cast<dead_letter_kind>(was);
+  if (d.was == dead_letter_kind::request) read_request(in, d);
+  return d;
+}
+
+void encode_body(const journal_record& r, wire::writer& out, const type_catalog& types) {
+  out.reserve(512);
+  const auto own = bearer_of(r);
+  unsigned flags = differences(own, {r.subject, r.subject, no_trace, no_principal});
+  if (r.compensating) flags |= is_compensating;
+  out.varint(flags);
+  out.varint(static_cast<std::uint64_t>(r.at.ms));
+  put_address(out, r.subject, types);
+  put_differences(out, flags, own, types);
+  out.varint(r.previous);
+  out.varint(r.version);
+  out.varint(r.causation);
+  // Writes the tag of a part; its content follows.
+  const auto tagged = [&](part p) -> wire::writer& {
+    out.byte(static_cast<char>(p));
+    return out;
+  };
+  for (const auto& e : r.events) encode_value(e, tagged(part_event));
+  for (const auto& m : r.messages) put_message(tagged(part_message), m, own, types);
+  for (const auto& c : r.consumed) put_ref(tagged(part_consumed), c, types);
+  for (const auto& c : r.confirmed) put_ref(tagged(part_confirmed), c, types);
+  for (const auto& [due, id] : r.fired) {
+    tagged(part_fired).varint(static_cast<std::uint64_t>(due));
+    put_message_id(out, id);
+  }
+  if (r.held) put_hold(tagged(part_hold), *r.held, own, types);
+  if (r.idempotency) put_key(tagged(part_idempotency), *r.idempotency);
+  if (r.dead_lettered) tagged(part_dead_lettered).bytes(encode_dead_letter(*r.dead_lettered, types));
+  for (const auto id : r.dead_letters_removed) tagged(part_dead_letters_removed).varint(id);
+  if (r.arrived_from) tagged(part_arrived_from).varint(*r.arrived_from);
+  for (const auto& t : r.cancelled) {
+    tagged(part_cancelled).varint(static_cast<std::uint64_t>(t.due_ms));
+    put_ref(out, t.ref, types);
+  }
+  if (r.scheduled) {
+    tagged(part_scheduled).bytes(r.scheduled->name);
+    out.varint(static_cast<std::uint64_t>(r.scheduled->due.ms));
+  }
+  for (const auto& cause : r.causes) {
+    tagged(part_cause).varint(cause.shard);
+    out.varint(cause.sequence);
+  }
+  tagged(part_end);
+}
+
+std::string encode_body(const journal_record& r, const type_catalog& types) {
+  wire::writer out;
+  encode_body(r, out, types);
+  return out.str();
+}
+
+journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types) {
+  wire::reader in(body);
+  journal_record r;
+  r.sequence = sequence;
+  r.partition = partition;
+  read_before_parts(r, in, types);
+  for (auto which = in.byte(); which != part_end; which = in.byte()) read_part(r, which, in, bearer_of(r), types);
+  // The sequence is allocated when the record is appended, after its body was encoded: messages get theirs here.
+  std::uint32_t index = 0;
+  for (auto& m : r.messages) {
+    m.ref.id = {sequence, ++index};
+    if (m.causation == 0) m.causation = sequence;
+  }
+  if (r.held)
+    for (auto& m : r.held->messages)
+      if (m.causation == 0) m.causation = sequence;
+  return r;
+}
+
+void put_foreign_record(wire::writer& out, const journal_record& r, const type_catalog& types) {
+  out.varint(r.shard);
+  out.varint(r.sequence);
+  out.varint(r.partition);
+  out.bytes(encode_body(r, types));
+}
+
+record_ptr read_foreign_record(wire::reader& in, const type_catalog& types) {
+  const auto shard = static_cast<shard_id>(in.varint());
+  const auto sequence = in.varint();
+  const auto partition = static_cast<std::uint16_t>(in.varint());
+  auto r = std::make_shared<journal_record>(decode_body(sequence, partition, in.bytes(), types));
+  r->shard = shard;
+  return r;
+}
+
+// Events are a record's first parts.
+[[gnu::flatten]] record_head decode_head(std::uint64_t sequence, std::string_view body, const type_catalog& types) {
+  wire::reader in(body);
+  struct {
+    struct {
+      std::uint16_t context;
+      std::uint64_t id;
+      std::string_view key;
+    } subject, correlation;
+    trace_context trace;
+    timestamp at;
+    std::uint64_t previous, version, causation;
+    bool compensating;
+    crema::principal principal;
+  } r;
+  read_before_parts(r, in, types);
+  record_head head{sequence,           0,           r.subject.context, r.subject.id,           r.at,
+                   std::move(r.trace), r.causation, in.rest(),         std::move(r.principal), r.previous};
+  for (; in.byte() == part_event; ++head.events) {
+    in.bytes();  // as encode_value writes it: name, version, fields
+    in.varint();
+    in.bytes();
+  }
+  head.encoded.remove_suffix(in.rest().size() + 1);
+  return head;
+}
+
+value decode_next_event(std::string_view& encoded, const type_catalog& types) {
+  wire::reader in(encoded);
+  if (in.byte() != part_event) throw decode_error("a record has no further event");
+  auto decoded = decode_value(in, types);
+  encoded = in.rest();
+  return decoded;
+}
+
+std::uint16_t partition_of(const address& a, std::uint16_t partitions, shard_id shards) noexcept {
+  const auto n = a.key.empty() ? a.id / shards : XXH3_64bits(a.key.data(), a.key.size());
+  return static_cast<std::uint16_t>(n % partitions);
+}
+
+std::uint64_t checksum(std::string_view bytes, std::uint64_t seed) noexcept {
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
+}
+
+}  // namespace crema::storage

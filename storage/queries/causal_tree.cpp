@@ -1,0 +1,479 @@
+#include "storage/queries/causal_tree.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "core/encoding/codec.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/queries/queries.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+using caused_by = std::map<std::uint64_t, std::vector<causal_step>>;  // by the sequence of the record whose event made them
+
+// Actors that belong to no partition write into the first: the call dispatchers, and arrivals from other shards.
+constexpr std::uint16_t calls_partition = 0, arrivals_partition = 0;
+
+// The bytes of a name within a record's body. Where they do not occur, the record need not be decoded.
+std::string bytes_of(std::uint64_t sequence) {
+  std::string out;
+  wire::put_varint(out, sequence);
+  return out;
+}
+std::string bytes_of(const message_id& id) { return bytes_of(id.sequence) + bytes_of(id.index); }
+
+template <class T>
+bool holds(const std::vector<T>& all, const T& one) {
+  return std::find(all.begin(), all.end(), one) != all.end();
+}
+
+using record_place = std::pair<std::uint64_t, shard_id>;  // by sequence first, which is roughly by time
+using message_place = std::pair<message_id, shard_id>;
+
+bool fires_timer(const journal_record& r) { return !r.fired.empty() && !r.messages.empty(); }
+
+// What the readers of all shards share.
+struct search {
+  std::span<const snapshot* const> shards;
+  std::uint16_t partitions;
+  const type_catalog& types;
+  const tree_limits& limits;
+  std::uint16_t context;
+  std::uint64_t id;
+  std::size_t records_left = limits.records_max, timer_records_left = limits.records_max;
+  std::size_t steps = 0;  // of the current conversation
+  bool complete = true;
+  std::map<record_place, record_ptr> beginnings = {};  // of the conversations that are still to be read
+  // Found by climbing, so the way down to the aggregate's own records needs no scan.
+  std::set<record_place> climbed = {};
+  std::map<message_place, record_ptr> consumers = {}, timer_ends = {};
+
+  bool can_read(shard_id shard) {
+    const bool is_missing = shard < shards.size() && shards[shard] == nullptr;
+    complete = complete && !is_missing;
+    return shard < shards.size() && !is_missing;
+  }
+};
+
+// Reads one shard's journal, and delegates to another shard's reader when a message crosses shards.
+class shard_reader {
+ public:
+  shard_reader(search& all, shard_id shard) : all_(all), s_(*all.shards[shard]), shard_(shard), limits_(all.limits) {}
+
+  std::optional<std::vector<causal_step>> trees() {
+    std::vector<record_ptr> own;
+    const bool found = walk_aggregate_events(s_, all_.types, all_.context, all_.id, [&](journal_record r) {
+      if (own.size() == limits_.own_records_max) return all_.complete = false;
+      own.push_back(std::make_shared<journal_record>(std::move(r)));
+      return true;
+    });
+    if (!found) return std::nullopt;
+    for (const auto& r : own)
+      if (!climb(r)) break;
+    return read_conversations();
+  }
+
+ private:
+  // Newest first. A conversation may add a later one through a timer, which then displaces the oldest.
+  std::vector<causal_step> read_conversations() {
+    struct conversation {
+      causal_step root;
+      std::size_t steps;
+    };
+    std::map<record_place, conversation> kept;
+    std::size_t steps = 0;
+    while (!all_.beginnings.empty()) {
+      const auto next = all_.beginnings.extract(std::prev(all_.beginnings.end()));
+      all_.steps = 0;
+      auto tree = shard_reader(all_, next.key().second).root(next.mapped());
+      kept.emplace(next.key(), conversation{std::move(tree), all_.steps});
+      steps += all_.steps;
+      while (kept.size() > limits_.own_records_max || (kept.size() > 1 && steps > limits_.steps_max)) {
+        const auto oldest = kept.extract(kept.begin());
+        steps -= oldest.mapped().steps;
+        all_.beginnings.erase(all_.beginnings.begin(), all_.beginnings.lower_bound(oldest.key()));
+        all_.complete = false;
+      }
+    }
+    std::vector<causal_step> roots;
+    roots.reserve(kept.size());
+    for (auto& [place, c] : kept) roots.push_back(std::move(c.root));
+    return roots;
+  }
+
+  record_ptr load(std::uint64_t sequence) const { return read_record(s_, sequence, all_.types); }
+
+  // The first record of the partition behind `after` that `is_it`; `mark` is part of its body.
+  template <class IsIt>
+  record_ptr find(std::uint16_t partition, std::uint64_t after, const std::string& mark, IsIt is_it) {
+    journal_reader log(s_, after + 1);
+    std::size_t n = 0;
+    while (const auto raw = log.next()) {
+      if (raw->partition != partition || raw->sequence <= after) continue;
+      if (n++ == limits_.search_records_max || all_.records_left == 0) {
+        all_.complete = false;
+        return nullptr;
+      }
+      --all_.records_left;
+      if (raw->body.find(mark) == std::string_view::npos) continue;
+      auto r = std::make_shared<journal_record>(decode_body(raw->sequence, partition, raw->body, all_.types));
+      if (is_it(*r)) return r;
+    }
+    return nullptr;
+  }
+
+  record_ptr find_consumer(const outbox_ref& ref) {
+    if (const auto known = all_.consumers.find({ref.id, shard_}); known != all_.consumers.end()) return known->second;
+    const auto where = ref.where.partition >= sweep_partition ? calls_partition : ref.where.partition;
+    return find(where, ref.id.sequence, bytes_of(ref.id), [&](const journal_record& r) { return holds(r.consumed, ref); });
+  }
+
+  record_ptr find_confirmer(const journal_record& held) {
+    const auto ref = held.hold_ref();
+    const auto confirms = [&](const journal_record& r) { return holds(r.confirmed, ref); };
+    const auto home =
+        held.held->asker ? held.partition : partition_of(held.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size()));
+    if (auto r = find(home, held.sequence, bytes_of(ref.id), confirms)) return r;
+    return home == held.partition ? nullptr : find(held.partition, held.sequence, bytes_of(ref.id), confirms);
+  }
+
+  bool waits(const outbox_ref& ref) const { return s_.get(table::outbox, outbox_key(ref, all_.types)).has_value(); }
+
+  // Notes where the conversation of `r` begins. Returns false if its older part is cut off.
+  bool climb(const record_ptr& r, std::size_t height = 0) {
+    if (!all_.climbed.emplace(r->sequence, shard_).second) return true;
+    for (const auto& ref : r->consumed)
+      if (ref.id.sequence < r->sequence) all_.consumers[{ref.id, shard_}] = r;
+    for (const auto& [due_ms, id] : r->fired) all_.timer_ends[{id, shard_}] = r;
+    for (const auto& timer : r->cancelled) all_.timer_ends[{timer.ref.id, shard_}] = r;
+    const auto [shard, above] = cause_of(*r);
+    if (above && height < limits_.causes_max) return shard_reader(all_, shard).climb(above, height + 1);
+    all_.beginnings[{r->sequence, shard_}] = r;
+    if (above) all_.complete = false;
+    return !above;
+  }
+
+  // The record is null at the beginning of a conversation.
+  std::pair<shard_id, record_ptr> cause_of(const journal_record& r) {
+    if (fires_timer(r)) return {};
+    if (r.held) return {shard_, waits(r.hold_ref()) ? nullptr : find_confirmer(r)};
+    if (r.events.empty() && !r.confirmed.empty() && !r.causes.empty() && all_.can_read(r.causes.front().shard))  // a verdict
+      return {r.causes.front().shard, shard_reader(all_, r.causes.front().shard).load(r.causes.front().sequence)};
+    if (r.causation == 0) return {};
+    if (!r.dead_letters_removed.empty()) return {shard_, load(r.dead_letters_removed.front())};
+    // The record that carried the message may be later than its cause: that of a timer, a replay or an arrival.
+    const auto consumed =
+        !r.consumed.empty() && r.consumed.front().id.sequence < r.sequence ? r.consumed.front().id : message_id{r.causation, 0};
+    const auto above = load(consumed.sequence);
+    if (!above || !above->arrived_from) return {shard_, above};
+    const auto from = *above->arrived_from;
+    if (!all_.can_read(from) || consumed.index == 0 || consumed.index > above->messages.size()) return {};
+    const auto sent = above->messages[consumed.index - 1].first_id;
+    all_.consumers[{sent, from}] = above;
+    return {from, shard_reader(all_, from).load(sent.sequence)};
+  }
+
+  causal_step timer_root(const journal_record& firing) {
+    const auto& m = firing.messages.front();
+    auto step = follow(m, firing.at);
+    step.cause = step_cause::timer;
+    step.previous_trace = firing.trace;
+    if (step.state == step_state::unknown && !m.timer_name.empty() && find_timer_end(m)) step.state = step_state::cancelled;
+    return step;
+  }
+
+  causal_step root(const record_ptr& r) {
+    if (fires_timer(*r)) return timer_root(*r);
+    if (r->consumed.empty() && !r->messages.empty() && r->messages.front().is_external_fact) {
+      auto webhook = follow(r->messages.front(), r->at);
+      webhook.cause = step_cause::webhook;
+      return webhook;
+    }
+    causal_step step;
+    step.subject = r->subject;
+    if (r->held)
+      step.cause = step_cause::ask;
+    else if (!r->consumed.empty())
+      step.cause = step_cause::message;  // whose sender is not in the journal, or beyond the limit
+    expand(step, r);
+    if (r->held) add_undo(step, *r);
+    return step;
+  }
+
+  caused_by follow_messages(const journal_record& r) {
+    caused_by caused;
+    for (const auto& m : r.messages) {
+      if (const auto* const v = m.payload.as<verdict>()) {
+        const auto to = destination_shard(m.ref.where).value_or(shard_);
+        if (auto asked = v->discards || !all_.can_read(to) ? std::nullopt : shard_reader(all_, to).asked_step(v->sequence()))
+          caused[m.causation].push_back(std::move(*asked));
+      } else if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_})) {
+        caused[m.causation].push_back(follow(m, r.at));
+      } else {
+        all_.complete = false;
+      }
+    }
+    return caused;
+  }
+
+  // A step that an asker in another shard has confirmed. Its messages leave with the record of that verdict.
+  std::optional<causal_step> asked_step(std::uint64_t sequence) {
+    const auto held = sequence != 0 ? load(sequence) : nullptr;
+    if (!held || !held->held) return std::nullopt;
+    ++all_.steps;
+    const auto confirmer = waits(held->hold_ref()) ? nullptr : find_confirmer(*held);
+    auto caused = confirmer ? follow_messages(*confirmer) : caused_by();
+    causal_step step;
+    step.cause = step_cause::ask;
+    receive_batch(step, held, caused);
+    return step;
+  }
+
+  void expand(causal_step& step, const record_ptr& r) {
+    ++all_.steps;
+    auto caused = follow_messages(*r);
+    receive_batch(step, r, caused);
+    // Messages of a partner whose record was not found become children of this step.
+    for (auto& [sequence, steps] : caused) std::move(steps.begin(), steps.end(), std::back_inserter(step.steps));
+    if (r->dead_lettered) follow_dead_letter(step, *r);
+  }
+
+  // The record, the partners' steps that it confirmed, and what each of these caused: all of it was sent with this record.
+  void receive_batch(causal_step& step, const record_ptr& r, caused_by& caused) {
+    step.record = r;
+    step.shard = shard_;
+    if (all_.shards.size() > 1) step.node = read_leader_at(s_, r->sequence);
+    step.state = step_state::recorded;
+    step.subject = r->subject;
+    for (const auto& ref : r->confirmed) {
+      const auto partner = load(ref.id.sequence);
+      if (!partner) continue;
+      ++all_.steps;
+      auto& asked = step.steps.emplace_back();
+      asked.cause = step_cause::ask;
+      receive_batch(asked, partner, caused);
+    }
+    const auto own = caused.find(r->sequence);
+    if (own == caused.end()) return;
+    std::move(own->second.begin(), own->second.end(), std::back_inserter(step.steps));
+    caused.erase(own);
+  }
+
+  causal_step follow(const stored_message& m, timestamp sent) {
+    causal_step step;
+    step.cause = m.call ? step_cause::call : m.ref.where.partition == call_partition ? step_cause::notification : step_cause::message;
+    step.subject = m.to;
+    if (step.cause != step_cause::notification) step.message = m.payload.type().name;
+    step.queued = sent;
+    step.sender = m.trace;
+    step.shard = shard_;
+    if (m.call) {
+      follow_call(step, m);
+      return step;
+    }
+    if (const auto to = destination_shard(m.ref.where); to && *to < all_.shards.size()) {
+      step.state = step_state::waiting;
+      if (!all_.can_read(*to)) {
+        if (!waits(m.ref)) step.state = step_state::unknown;
+        return step;
+      }
+      auto arrived = shard_reader(all_, *to).find_arrived(m, shard_);
+      if (arrived) arrived->queued = sent;
+      return arrived ? *std::move(arrived) : step;
+    }
+    m.due_ms == 0 ? arrive(step, m.ref, m.to) : follow_timer(step, m);
+    return step;
+  }
+
+  void follow_call(causal_step& step, const stored_message& m) {
+    step.subject.id = 0;
+    step.call = std::make_shared<stored_message>(m);
+    step.state = step_state::waiting;
+    if (waits(m.ref)) return;
+    step.state = step_state::unknown;
+    auto r = find_consumer(m.ref);
+    if (!r) r = find_by_result(m);
+    if (!r) return;
+    expand(step, r);
+    for (auto& next : step.steps)
+      if (next.cause == step_cause::message) next.cause = step_cause::result;
+  }
+
+  // For a call whose record lies beyond the search limit: finds it as the cause of one of the caller's records.
+  record_ptr find_by_result(const stored_message& call) {
+    record_ptr found;
+    (void)walk_aggregate_events(s_, all_.types, call.from.context, call.from.id, [&](const journal_record& r) {
+      if (r.sequence <= call.ref.id.sequence || all_.records_left == 0) return false;
+      --all_.records_left;
+      if (auto cause = r.causation != 0 ? load(r.causation) : nullptr; cause && holds(cause->consumed, call.ref)) found = std::move(cause);
+      return found == nullptr;
+    });
+    return found;
+  }
+
+  // A timer whose command was rejected or recorded no event is not among its aggregate's records, and is found only from here.
+  void follow_timer(causal_step& step, const stored_message& m) {
+    step.cause = step_cause::timer;
+    step.due_ms = m.due_ms;
+    step.state = step_state::waiting;
+    if (s_.get(table::timers, timer_key(m.due_ms, m.ref.id))) return;
+    const bool is_own = m.to.context == all_.context && m.to.id == all_.id;
+    const auto end = find_timer_end(m);
+    if (!end) {
+      step.state = m.timer_name.empty() ? step_state::fired : step_state::ended;
+      if (is_own) all_.complete = false;
+    } else if (fires_timer(*end)) {
+      step.state = step_state::fired;
+      step.next_trace = end->messages.front().trace;
+      if (is_own && all_.climbed.emplace(end->sequence, shard_).second) all_.beginnings[{end->sequence, shard_}] = end;
+    } else {
+      step.state = step_state::cancelled;
+    }
+  }
+
+  // The record that fired or cancelled a timer. It may come months later, so these searches must not use up the budget of the others.
+  record_ptr find_timer_end(const stored_message& m) {
+    const auto id = m.ref.id;
+    if (const auto known = all_.timer_ends.find({id, shard_}); known != all_.timer_ends.end()) return known->second;
+    const auto ends = [&](const journal_record& r) {
+      return std::ranges::any_of(r.fired, [&](const auto& f) { return f.second == id; }) ||
+             std::ranges::any_of(r.cancelled, [&](const auto& t) { return t.ref.id == id; });
+    };
+    const bool was_complete = all_.complete;
+    std::swap(all_.records_left, all_.timer_records_left);
+    const auto own = m.ref.where.partition;
+    auto r = find(own, last_before({m.due_ms}, id.sequence), bytes_of(id), ends);
+    if (!r) r = find(own, id.sequence, bytes_of(id), ends);
+    // A caller may have cancelled it: probably the one with which its conversation began.
+    const auto callers = partition_of(m.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size()));
+    if (!r && callers != own && !m.timer_name.empty()) r = find(callers, id.sequence, bytes_of(id), ends);
+    std::swap(all_.records_left, all_.timer_records_left);
+    all_.complete = was_complete;
+    return r;
+  }
+
+  // Bisects the journal from `low`. Only a hint: the times of records are not strictly ordered, so it aims a little earlier.
+  std::uint64_t last_before(timestamp time, std::uint64_t low) const {
+    constexpr std::int64_t margin_ms = 100;
+    for (auto high = read_chain_end(s_).sequence + 1; low + 1 < high;) {
+      const auto middle = low + (high - low) / 2;
+      journal_reader log(s_, middle);
+      const auto raw = log.next();
+      (raw && decode_head(raw->sequence, raw->body, all_.types).at.ms < time.ms - margin_ms ? low : high) = middle;
+    }
+    return low;
+  }
+
+  // The step that a message from another shard caused here; nullopt if it has not arrived yet.
+  std::optional<causal_step> find_arrived(const stored_message& sent, shard_id from) {
+    const auto is_it = [&](const stored_message& m) { return m.first_id == sent.ref.id; };
+    const auto has_it = [&](const journal_record& r) {
+      return r.arrived_from == from && r.subject.context == sent.to.context && std::any_of(r.messages.begin(), r.messages.end(), is_it);
+    };
+    const auto known = all_.consumers.find({sent.ref.id, from});
+    const auto r = known != all_.consumers.end() && has_it(*known->second)
+                       ? known->second
+                       : find(arrivals_partition, sent.ref.id.sequence, bytes_of(sent.ref.id), has_it);
+    if (!r) return std::nullopt;
+    return follow(*std::find_if(r->messages.begin(), r->messages.end(), is_it), r->at);
+  }
+
+  void arrive(causal_step& step, const outbox_ref& ref, const address& to) {
+    if (waits(ref)) {
+      step.state = step_state::waiting;
+      return;
+    }
+    auto r = find_consumer(ref);
+    if (!r && step.cause != step_cause::notification) r = find_in_history(ref, to);
+    if (!r)
+      step.state = step_state::unknown;
+    else if (step.cause == step_cause::notification)
+      step.record = r;  // of the notifier, with others' notifications: nothing follows from it
+    else
+      expand(step, r);
+  }
+
+  // A message that waited for so long that its consumer lies beyond the search.
+  record_ptr find_in_history(const outbox_ref& ref, const address& to) {
+    const auto id = to.key.empty() ? to.id : read_number(s_, table::index, unique_key(all_.types.contexts[to.context], to.key)).value_or(0);
+    record_ptr found;
+    (void)walk_aggregate_events(s_, all_.types, to.context, id, [&](journal_record r) {
+      if (r.sequence <= ref.id.sequence || all_.records_left == 0) return false;
+      --all_.records_left;
+      if (holds(r.consumed, ref)) found = std::make_shared<journal_record>(std::move(r));
+      return found == nullptr;
+    });
+    return found;
+  }
+
+  // A step that no caller's record confirmed. While its hold is in the outbox, the caller may still do so.
+  void add_undo(causal_step& step, const journal_record& held) {
+    if (waits(held.hold_ref())) return;
+    causal_step undo;
+    undo.cause = step_cause::undo;
+    undo.subject = held.subject;
+    if (held.held->undo) undo.message = held.held->undo.type().name;
+    undo.queued = held.at;
+    undo.sender = held.held->trace;
+    undo.shard = shard_;
+    arrive(undo, held.hold_ref(), held.subject);
+    step.undone = undo.state != step_state::unknown;
+    step.steps.push_back(std::move(undo));
+  }
+
+  void follow_dead_letter(causal_step& step, const journal_record& r) {
+    step.state = step_state::dead;
+    if (s_.get(table::deadletters, number_key(r.sequence))) return;
+    const auto removes_it = [&](const journal_record& other) { return holds(other.dead_letters_removed, r.sequence); };
+    const auto removal = find(r.partition, r.sequence, bytes_of(r.sequence), removes_it);
+    if (!removal) {
+      step.state = step_state::unknown;
+    } else if (!removal->messages.empty()) {
+      step.state = step_state::recorded;
+      auto again = follow(removal->messages.front(), removal->at);
+      again.cause = step_cause::replay;
+      step.steps.push_back(std::move(again));
+    } else if (removal->version > 0 || removal->dead_lettered) {  // a request that was sent again: the record is its own
+      step.state = step_state::recorded;
+      auto& again = step.steps.emplace_back();
+      again.cause = step_cause::replay;
+      expand(again, removal);
+    } else {
+      step.state = step_state::dropped;
+    }
+  }
+
+  search& all_;
+  const snapshot& s_;
+  const shard_id shard_;
+  const tree_limits& limits_;
+};
+
+}  // namespace
+
+std::string_view name_of(step_cause c) noexcept {
+  constexpr std::string_view names[] = {"request",      "ask",    "message", "timer",  "undo",
+                                        "notification", "replay", "call",    "result", "webhook"};
+  return names[static_cast<std::size_t>(c)];
+}
+
+std::string_view name_of(step_state s) noexcept {
+  constexpr std::string_view names[] = {"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended"};
+  return names[static_cast<std::size_t>(s)];
+}
+
+std::optional<causal_forest> read_causal_forest(std::span<const snapshot* const> shards, shard_id home, std::uint16_t partitions,
+                                                const type_catalog& types, std::uint16_t context, std::uint64_t id,
+                                                const tree_limits& limits) {
+  search all{shards, partitions, types, limits, context, id};
+  auto roots = shard_reader(all, home).trees();
+  if (!roots) return std::nullopt;
+  return causal_forest{std::move(*roots), all.complete};
+}
+
+}  // namespace crema::storage

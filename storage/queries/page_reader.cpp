@@ -1,0 +1,385 @@
+// Plans and reads one page of one shard: list_rows and find_rows of queries.hpp. The reasons are in ADR 109.
+//
+// There are two plans: walk a path that is in the wanted order and pass over what does not match, or read all of a narrow path and sort
+// it. There are no statistics to choose by. So both are tried with a budget of rows, which grows up to `sort_rows_max`. Beyond
+// that, the walk returns a short page if it can. Otherwise the narrowest path is read to its end.
+#include <algorithm>
+#include <functional>
+#include <limits>
+#include <set>
+
+#include "core/queries/row_order.hpp"
+#include "storage/layout/implicit_entry.hpp"
+#include "storage/queries/access_path.hpp"
+#include "storage/queries/queries.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr std::uint64_t first_row_budget = 1000, row_budget_factor = 10;
+constexpr std::uint64_t index_entries_per_row = 100;  // of a budget, where no row has to be read
+
+// Within a shard, numbers are in the order of time, so a walk finds the oldest and the newest of any number of rows. But a restore into
+// another number of shards brings numbers together that were counted apart. So up to this many rows are sorted by their times.
+constexpr std::uint64_t sorted_by_creation_max = 1000;
+
+// Decodes only the fields that a query compares, into one object that it reuses.
+class row_probe {
+ public:
+  row_probe(const record_type& type, const std::vector<row_filter>& conditions, const std::vector<sort_key>& sort)
+      : object_(type.make()), row_{0, 0, value(type, object_)} {
+    for (std::size_t at = 0; at < type.fields.size(); ++at) {
+      const auto names_it = [at](const auto& part) { return part.field == at; };
+      if (!type.fields[at].has_parts() && (std::ranges::any_of(conditions, names_it) || std::ranges::any_of(sort, names_it)))
+        fields_.push_back(&type.fields[at]);
+    }
+  }
+
+  /// Valid until the next call.
+  const stored_row& read(std::uint64_t id, std::string_view bytes) {
+    row_.id = id;
+    row_.created = decode_part_of_row(row_.row.type(), bytes, fields_, object_.get()).created;
+    return row_;
+  }
+  const stored_row& last() const { return row_; }
+
+ private:
+  object_ptr object_;
+  stored_row row_;
+  std::vector<const field_spec*> fields_;
+};
+
+class page_reader {
+ public:
+  page_reader(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max,
+              const query_context& context)
+      : s_(s), resource_(resource), request_(request), context_(context), sort_rows_max_(sort_rows_max), order_(order_in_shard(request)) {}
+
+  void search_by(const finder_declaration& finder, const std::vector<scalar>& arguments) {
+    finder_ = &finder;
+    for (std::size_t i = 0; i < arguments.size(); ++i) {
+      const auto is = finder.up_to && i + 1 == arguments.size() ? comparison::at_most : comparison::equal;
+      add_condition({finder.fields[i], is, owned_scalar(arguments[i])}, finder.parameter(*resource_.row, i));
+    }
+    if (finder.up_to && request_.sort.empty()) order_ = row_order({{finder.fields.back(), false}});
+  }
+
+  result<page> read() {
+    if (request_.after.size() > 1 || (after() != nullptr && !order_.fits(*after(), *resource_.row))) return foreign_cursor();
+    for (const auto& filter : request_.filters) add_condition(filter, resource_.row->fields[filter.field]);
+    auto found = order_.is_by_creation() ? read_by_creation() : read_in_order();
+    if (!found) return is_quick() ? result<page>(page{{}, 0, false}) : offset_too_high(sort_rows_max_);
+    order_.set_bounds(*found, request_);
+    return std::move(*found);
+  }
+
+ private:
+  const page_position* after() const { return request_.after.empty() ? nullptr : &request_.after.front(); }
+  bool is_ahead(const stored_row& r) const { return after() == nullptr || order_(*after(), r); }
+  bool is_quick() const { return request_.scan_limit != std::numeric_limits<std::uint64_t>::max(); }
+  bool is_exact(const access_path& path) const { return path.conditions_met == conditions_.size(); }
+
+  void add_condition(const row_filter& filter, const field_spec& f) {
+    conditions_.push_back(filter);
+    if (filter.is != comparison::equal || context_.formats == nullptr) return;
+    if (const auto canonical = context_.formats->canonicalized(f, filter.operand.view()))
+      conditions_.back().operand = owned_scalar(scalar(std::string_view(*canonical)));
+  }
+
+  // What is compared inside a record or a list is left to the finder's index.
+  bool matches(const stored_row& r) const {
+    return std::ranges::all_of(conditions_, [&](const auto& c) {
+      const auto& f = resource_.row->fields[c.field];
+      return f.has_parts() || c.accepts(f.get(r.row.data()));
+    });
+  }
+
+  // The first sort key from `from` on in which matching rows can differ.
+  std::size_t deciding_key(std::size_t from = 0) const {
+    const auto fixes_it = [&](const row_filter& c) { return c.field == order_.keys()[from].field && c.is == comparison::equal; };
+    while (std::ranges::any_of(conditions_, fixes_it)) ++from;
+    return from;
+  }
+
+  bool is_ordered(const access_path& path) const {
+    const auto& key = order_.keys()[deciding_key()];
+    return key.field ? key.field == path.ordered_by : !key.by_creation && path.open_fields == 0;
+  }
+
+  // Whether an ordered path has rows with equal values in the wanted order, too.
+  bool orders_ties(const access_path& path) const {
+    if (path.open_fields != 1) return path.open_fields == 0;
+    const auto first = deciding_key();
+    return order_.keys()[deciding_key(first + 1)] == sort_key{{}, order_.keys()[first].descending};
+  }
+
+  // The best come first. It stops at one that leaves nothing to pass over or to sort.
+  void gather_paths() {
+    const auto add = [&](std::optional<access_path> path) {
+      if (!path) return false;
+      const bool is_ideal = is_exact(*path) && is_ordered(*path) && orders_ties(*path);
+      const auto is_worse = [&](const access_path& other) { return is_ideal || other.conditions_met < path->conditions_met; };
+      const auto place = std::ranges::find_if(paths_, is_worse);
+      paths_.insert(place, std::move(*path));
+      return is_ideal;
+    };
+    if (finder_ != nullptr && (add(access_path::of_index(resource_, *finder_, conditions_)) || finder_->has_nested_path(*resource_.row)))
+      return;
+    if (add(access_path::of_rows(resource_))) return;
+    for (const auto& other : resource_.finders) {
+      if (&other == finder_ || other.has_nested_path(*resource_.row)) continue;
+      auto path = access_path::of_index(resource_, other, conditions_);
+      const auto is_compared = [&](const row_filter& c) { return c.field == other.fields.front(); };
+      if (!path || !(is_ordered(*path) || std::ranges::any_of(conditions_, is_compared))) continue;
+      if (context_.unfinished && context_.unfinished(other)) continue;
+      if (add(std::move(path))) return;
+    }
+  }
+
+  // Calls visit(cursor) for each key of the range until it says no.
+  template <class Visit>
+  void scan(const access_path& path, const key_range& range, bool backwards, Visit visit) const {
+    if (range.first >= range.end) return;
+    const auto c = path.finder != nullptr ? open_index(s_, resource_, *path.finder, range.leading) : s_.open(table_of(resource_.id));
+    const auto inside = [&] { return backwards ? c->key() >= range.first : c->key() < range.end; };
+    bool there = backwards ? c->seek_before(range.end) : c->seek(range.first);
+    while (there && inside() && visit(*c)) there = backwards ? c->prev() : c->next();
+  }
+
+  std::optional<std::string_view> bytes_of_row(const access_path& path, const cursor& at, std::uint64_t id) const {
+    if (path.finder == nullptr) return at.value();
+    return s_.get(table_of(resource_.id), row_key(resource_.id, id));
+  }
+
+  // Exact up to `most`, and always for a whole collection.
+  std::uint64_t size_of(const access_path& path, std::uint64_t most) const {
+    if (path.finder == nullptr || conditions_.empty()) return read_number(s_, table::meta, row_count_key(resource_.id)).value_or(0);
+    const auto& range = path.range;
+    if (!implicit_candidate(*path.finder, *resource_.row, range.leading))
+      return range.first < range.end ? s_.count_range(table::index, range.first, range.end, most) : 0;
+    std::uint64_t size = 0;
+    scan(path, range, false, [&](const cursor&) { return ++size <= most; });
+    return size;
+  }
+
+  // Nothing: each path has more rows than the budget.
+  std::optional<page> sort_narrowest(std::uint64_t budget) const {
+    const access_path* narrowest = nullptr;
+    for (const auto& path : paths_)
+      if (const auto size = size_of(path, budget); narrowest == nullptr ? size <= budget : size < budget) {
+        narrowest = &path;
+        budget = size;
+      }
+    if (narrowest == nullptr) return std::nullopt;
+    const auto end = request_.offset + request_.limit;
+    page found;
+    std::vector<page_position> first;  // a heap of the first `end` rows so far, with the last of them on top
+    row_probe probe(*resource_.row, conditions_, order_.keys());
+    // Times grow with the numbers, so in this direction few rows enter the heap.
+    scan(*narrowest, narrowest->range, order_.keys().front().descending, [&](const cursor& at) {
+      const auto id = tail_number(at.key());
+      const auto bytes = bytes_of_row(*narrowest, at, id);
+      if (!bytes || !matches(probe.read(id, *bytes))) return true;
+      ++found.total;
+      const auto& row = probe.last();
+      if (!is_ahead(row)) return true;
+      if (first.size() == end) {
+        found.has_more = true;
+        if (first.empty() || order_(first.front(), row)) return true;
+        std::pop_heap(first.begin(), first.end(), std::cref(order_));
+        first.pop_back();
+      }
+      first.push_back({id, order_.behind(row).values});
+      std::push_heap(first.begin(), first.end(), std::cref(order_));
+      return true;
+    });
+    std::sort_heap(first.begin(), first.end(), std::cref(order_));
+    for (auto i = request_.offset; i < first.size(); ++i)
+      found.rows.push_back(read_row(s_, *resource_.row, resource_.id, first[i].id).value());
+    return found;
+  }
+
+  // Nothing: the rows that the offset skips would take too much memory.
+  std::optional<page> sort_fully() const {
+    if (request_.offset > sort_rows_max_) return std::nullopt;
+    auto found = sort_narrowest(std::numeric_limits<std::uint64_t>::max()).value();
+    found.needed_full_sort = true;
+    return found;
+  }
+
+  // By number, the keys of an index that has only matches tell the order, whichever field follows in them.
+  std::optional<page> sort_numbers(std::uint64_t entries_max) const {
+    const auto& path = paths_.front();
+    const auto& by = order_.keys().front();
+    if (order_.keys().size() > 1 || !is_exact(path)) return std::nullopt;
+    const auto is_earlier = [&](std::uint64_t a, std::uint64_t b) { return by.descending ? b < a : a < b; };
+    page found;
+    std::set<std::uint64_t, decltype(is_earlier)> first(is_earlier);
+    scan(path, path.range, by.descending, [&](const cursor& at) {
+      if (const auto id = tail_number(at.key()); after() == nullptr || (id <= after()->id) == by.descending) first.insert(first.end(), id);
+      if (first.size() > request_.offset + request_.limit) {
+        first.erase(std::prev(first.end()));
+        found.has_more = true;
+      }
+      return ++found.total <= entries_max && first.size() <= request_.limit + sort_rows_max_;
+    });
+    if (found.total > entries_max || first.size() > request_.limit + sort_rows_max_) return std::nullopt;
+    std::uint64_t n = 0;
+    for (const auto id : first)
+      if (n++ >= request_.offset) found.rows.push_back(read_row(s_, *resource_.row, resource_.id, id).value());
+    return found;
+  }
+
+  // What is left of an ordered path. A position only ever narrows the range, whoever made it.
+  key_range rest_of(const access_path& path, bool backwards) const {
+    auto range = path.range;
+    if (after() == nullptr) return range;
+    const auto reached = path.ordered_by ? after()->values[deciding_key()].view() : scalar();
+    auto key = path.ordered_by ? path.prefix(reached) : path.prefix();
+    if (orders_ties(path) && !is_cut_in_index(reached))
+      key = after_prefix(key + number_key(after()->id));
+    else if (backwards)
+      key = after_prefix(key);
+    if (backwards) return {range.first, std::min(range.end, key), range.leading};
+    return {std::max(range.first, key), range.end, range.leading};
+  }
+
+  // Whether any row of an ordered path, matching or not, is a position to continue from. A text may be cut, or too long for a cursor.
+  bool can_stop_in(const access_path& path) const {
+    if (!request_.may_be_short || request_.offset > 0 || is_exact(path) || !orders_ties(path)) return false;
+    if (!path.ordered_by) return order_.keys().size() == 1;
+    return order_.keys().size() == 2 && resource_.row->fields[*path.ordered_by].kind != field_kind::text;
+  }
+
+  // Nothing, or a short page: more rows than the budget had to be passed over, or to be sorted as ties.
+  std::optional<page> walk(const access_path& path, std::uint64_t budget) const {
+    const bool backwards = order_.keys()[deciding_key()].descending, has_ties_in_order = orders_ties(path);
+    const auto* const field = path.ordered_by ? &resource_.row->fields[*path.ordered_by] : nullptr;
+    const bool skips_unread = is_exact(path) && has_ties_in_order && (field == nullptr || field->kind != field_kind::text);
+    if (is_quick() && !skips_unread && request_.offset > budget) return std::nullopt;
+    const auto end = request_.offset + request_.limit;
+    page found;  // its total counts the matches so far
+    const auto is_on_page = [&] { return found.total >= request_.offset && found.total < end; };
+    std::vector<stored_row> ties;
+    std::string prefix_of_ties;
+    const auto take_ties = [&] {
+      std::sort(ties.begin(), ties.end(), std::cref(order_));
+      for (auto& row : ties) {
+        if (is_on_page()) found.rows.push_back(std::move(row));
+        ++found.total;
+      }
+      ties.clear();
+    };
+    std::uint64_t passed_over = 0;
+    std::optional<row_probe> probe;
+    if (!is_exact(path)) probe.emplace(*resource_.row, conditions_, order_.keys());
+    scan(path, rest_of(path, backwards), backwards, [&](const cursor& at) {
+      if (skips_unread && !is_on_page()) return ++found.total <= end;
+      if (!ties.empty() && !at.key().starts_with(prefix_of_ties)) take_ties();
+      const auto id = tail_number(at.key());
+      const auto bytes = bytes_of_row(path, at, id);
+      if (!bytes) return true;
+      if (probe && !matches(probe->read(id, *bytes))) {
+        ++passed_over;
+      } else if (auto row = decode_row(*resource_.row, id, *bytes); matches(row) && is_ahead(row)) {
+        ties.push_back(std::move(row));
+        const auto own = field != nullptr ? field->get(ties.back().row.data()) : scalar();
+        if (has_ties_in_order && !is_cut_in_index(own))
+          take_ties();
+        else if (ties.size() == 1)
+          prefix_of_ties = path.prefix(own);
+      } else {
+        ++passed_over;
+      }
+      return found.total <= end && passed_over + ties.size() <= budget;
+    });
+    if (passed_over + ties.size() <= budget)
+      take_ties();
+    else if (found.total <= end)
+      return can_stop_in(path) ? std::optional(stopped_behind(probe->last(), std::move(found.rows))) : std::nullopt;
+    found.has_more = found.total > end;
+    if (found.has_more || after() != nullptr) count_matches(found);
+    return found;
+  }
+
+  // A list by creation is walked by number, but its shards are merged by time.
+  page stopped_behind(const stored_row& last, std::vector<stored_row> rows) const {
+    const auto order = order_.keys().size() == 1 ? row_order(request_.sort) : order_;
+    return {.rows = std::move(rows), .is_counted = false, .has_more = true, .stopped_at = order.behind(last)};
+  }
+
+  void count_matches(page& found) const {
+    const auto most = std::min(request_.count_limit, request_.scan_limit);
+    const bool can_count = is_exact(paths_.front());
+    found.total = can_count ? size_of(paths_.front(), most) : 0;
+    found.is_counted = can_count && (conditions_.empty() || found.total <= most);
+    found.complete = found.is_counted || !can_count || most == request_.count_limit;
+  }
+
+  std::optional<page> read_in_order() {
+    gather_paths();
+    const auto ordered = std::ranges::find_if(paths_, [&](const auto& path) { return is_ordered(path); });
+    const bool can_walk = ordered != paths_.end(), walks_only_matches = can_walk && is_exact(*ordered);
+    auto budget = std::min(first_row_budget, sort_rows_max_);
+    if (is_quick()) return walks_only_matches ? walk(*ordered, budget) : std::nullopt;
+    if (!walks_only_matches)
+      if (auto found = sort_narrowest(can_walk ? budget : sort_rows_max_)) return found;  // this also counts them
+    if (!can_walk) return sort_fully();
+    if (paths_.size() == 1) budget = sort_rows_max_;
+    for (;; budget = std::min(budget * row_budget_factor, sort_rows_max_)) {
+      auto walked = walk(*ordered, budget);
+      if (walked && !walked->stopped_at) return walked;
+      if (auto found = sort_numbers(budget * index_entries_per_row)) return found;
+      if (auto found = sort_narrowest(budget)) return found;
+      if (budget == sort_rows_max_) return walked ? std::move(walked) : sort_fully();
+    }
+  }
+
+  static bool has_creation_times(const page& found) {
+    if (found.stopped_at) return found.stopped_at->values.front().view() != scalar(std::int64_t{0});
+    return !found.rows.empty() && found.rows.front().created.ms != 0;
+  }
+
+  // A list that began by time continues so, also after it has grown.
+  std::optional<page> read_by_creation() {
+    if (after() != nullptr) {
+      sort_rows_max_ = std::max(sort_rows_max_, 2 * sorted_by_creation_max);
+      return read_in_order();
+    }
+    auto other = std::exchange(order_, order_.by_number());
+    auto found = read_in_order();
+    if (!found || !found->complete || !has_creation_times(*found)) return found;
+    std::swap(order_, other);
+    if (auto by_time = sort_narrowest(sorted_by_creation_max)) return by_time;
+    std::swap(order_, other);
+    return found;
+  }
+
+  const snapshot& s_;
+  const resource_declaration& resource_;
+  const page_request& request_;
+  const query_context& context_;
+  std::uint64_t sort_rows_max_;
+  row_order order_;
+  const finder_declaration* finder_ = nullptr;
+  std::vector<row_filter> conditions_;
+  std::vector<access_path> paths_;  // they view the conditions
+};
+
+}  // namespace
+
+result<page> list_rows(const snapshot& s, const resource_declaration& resource, const page_request& request, std::uint64_t sort_rows_max,
+                       const query_context& context) {
+  return page_reader(s, resource, request, sort_rows_max, context).read();
+}
+
+result<page> find_rows(const snapshot& s, const resource_declaration& resource, const finder_declaration& finder,
+                       const std::vector<scalar>& arguments, const page_request& request, std::uint64_t sort_rows_max,
+                       const query_context& context) {
+  page_reader reader(s, resource, request, sort_rows_max, context);
+  reader.search_by(finder, arguments);
+  return reader.read();
+}
+
+}  // namespace crema::storage

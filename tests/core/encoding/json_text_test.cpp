@@ -1,0 +1,64 @@
+// Parsing of a caller's JSON, before its fields are known.
+#include <catch2/catch.hpp>
+#include <string>
+
+#include "core/encoding/parsed_json.hpp"
+
+namespace crema::json_text_test {
+
+namespace {
+
+rejection refused(std::string_view text) {
+  auto read = parse_json(text, 8);
+  if (read) FAIL("accepted: " << text);
+  return read.why();
+}
+
+}  // namespace
+
+TEST_CASE("json text: a valid document is parsed to its values, and members are sorted by name") {
+  const auto read = parse_json(R"({"c":{"a":"\u00e9\n"},"a":[1,-2,18446744073709551615,"x",null,true,{"b":{}},[]]})", 8);
+  const auto& items = read->root.items.at(0).items;
+  const std::vector<std::pair<json_kind, std::string_view>> expected{
+      {json_kind::integer, "1"}, {json_kind::integer, "-2"}, {json_kind::integer, "18446744073709551615"},
+      {json_kind::string, "x"},  {json_kind::null, ""},      {json_kind::boolean, "true"},
+      {json_kind::object, ""},   {json_kind::array, ""}};
+  REQUIRE(items.size() == expected.size());
+  for (std::size_t i = 0; i < items.size(); ++i) CHECK(std::pair(items[i].kind, items[i].text) == expected[i]);
+  CHECK(items[6].find("b")->is(json_kind::object));
+  CHECK(read->root.find("c")->find("a")->text == "é\n");
+  CHECK(read->root.find("b") == nullptr);
+  CHECK(read->root.find("a")->find("") == nullptr);  // items of an array have no names
+  CHECK(parse_json("7", 8)->root.text == "7");
+}
+
+TEST_CASE("json text: a number that a double would round keeps its characters") {
+  for (const std::string_view text : {"9007199254740993.0", "0.10", "1e3", "123456789012345678901234567890"}) {
+    const auto read = parse_json(text, 8);
+    CHECK(read->root.is(json_kind::number));
+    CHECK(read->root.text == text);
+  }
+  CHECK(parse_json("-0", 8)->root.text == "0");
+}
+
+TEST_CASE("json text: a member that is named twice is refused by its name, at any depth") {
+  CHECK(refused(R"({"qty":1,"qty":2})").detail == "The body names 'qty' twice; send it once.");
+  CHECK(refused(R"({"qty":1,"qty":1})").kind == rejection_kind::malformed);
+  CHECK(refused(R"({"qty":1,"\u0071ty":1})").field == "qty");
+  CHECK(refused(R"({"a":[{"b":{"c":1,"d":2,"c":3}}]})").field == "c");
+  CHECK(parse_json(R"({"a":{"a":1},"b":{"a":2}})", 8).ok());
+}
+
+TEST_CASE("json text: invalid JSON, excessive nesting and out-of-range numbers are rejected") {
+  for (const auto* wrong : {"", "{", "{}}", "{'a':1}", R"({"a":01})", R"({"a":1.})", R"({"a":+1})", R"({"a":.5})", R"({"a":NaN})",
+                            "{\"a\":\"\xff\"}", R"({"a":1,})", R"({"a" 1})", "// no\n{}"}) {
+    INFO(wrong);
+    CHECK(refused(wrong).detail.find("is not JSON in UTF-8: error at byte") != std::string::npos);
+  }
+  CHECK(parse_json(std::string(8, '[') + std::string(8, ']'), 8).ok());
+  CHECK(refused(std::string(9, '[') + std::string(9, ']')).detail == "The body is nested more than 8 deep.");
+  CHECK(refused(std::string(100'000, '[')).detail == "The body is nested more than 8 deep.");
+  CHECK(refused(R"({"a":1e999})").detail == "The body holds a number that is out of range.");
+}
+
+}  // namespace crema::json_text_test

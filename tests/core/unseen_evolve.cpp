@@ -1,7 +1,0 @@
-#include "tests/core/unseen_evolve.hpp"
-
-namespace unseen_evolve {
-
-void evolve(shelf& s, const added& e) { s.units += e.units; }
-
-}  // namespace unseen_evolve
