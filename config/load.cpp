@@ -199,7 +199,7 @@ std::optional<setting> from_file(const declaration& d, const setting& v) {
 // Applies each source in turn on top of the defaults.
 class loader {
  public:
-  explicit loader(const registry& declared) {
+  loader(const registry& declared, bool may_vary_constants) : may_vary_constants_(may_vary_constants) {
     result_.registry_ = std::make_shared<const registry>(declared);
     for (const auto& d : declared.all()) result_.entries_[d.name] = {d.default_value, "default"};
   }
@@ -297,6 +297,8 @@ class loader {
   }
 
   void put(const declaration& d, std::optional<setting> value, std::string_view written, const std::string& origin) {
+    if (d.constant && !may_vary_constants_)
+      throw config_error(origin + ": " + d.name + " is a constant (" + value_text(d.default_value) + "), not a setting; remove it");
     auto fault = value && in_bounds(d, *value) ? std::nullopt : std::optional("must be " + bounds_text(d));
     if (!fault && d.secret) fault = fault_of_secret(*value);
     if (fault) throw config_error(origin + ": " + d.name + " is " + (d.secret ? "set" : "\"" + shown(written) + "\"") + ", but " + *fault);
@@ -324,6 +326,7 @@ class loader {
                        (near.empty() ? with_program_name("see crema config explain") : "the nearest is " + environment_name(near)));
   }
 
+  bool may_vary_constants_;
   values result_;
 };
 
@@ -345,7 +348,8 @@ const values::entry& values::at(std::string_view name) const {
 }
 
 values load(const registry& declared, const sources& from) {
-  loader l(declared);
+  const auto allows = [](const auto& variable) { return variable.first == vary_constants_variable && variable.second == "yes"; };
+  loader l(declared, std::ranges::any_of(from.environment, allows));
   l.take_standard_variables(from.environment);
   if (!from.file.empty()) l.take_file(from.file);
   l.take_environment(from.environment);

@@ -133,18 +133,18 @@ const declaration* registry::find(std::string_view name) const noexcept {
 
 std::string_view registry::nearest(std::string_view name) const {
   for (const auto& d : all_)  // only a prefix is missing, such as the system's name
-    if (d.name.ends_with("." + std::string(name))) return d.name;
+    if (!d.constant && d.name.ends_with("." + std::string(name))) return d.name;
   std::string_view best;
   auto best_distance = std::max<std::size_t>(3, name.size() / 3) + 1;
   for (const auto& d : all_)
-    if (const auto far = distance(name, d.name); far < best_distance) {
+    if (const auto far = distance(name, d.name); !d.constant && far < best_distance) {
       best = d.name;
       best_distance = far;
     }
   if (!best.empty()) return best;
   // The last component matches, but the section is wrong or missing.
   for (const auto& d : all_)
-    if (distance(last_part(name), last_part(d.name)) <= 1) return d.name;
+    if (!d.constant && distance(last_part(name), last_part(d.name)) <= 1) return d.name;
   return {};
 }
 
@@ -166,7 +166,7 @@ std::string environment_name(std::string_view setting_name) {
 std::string bounds_text(const declaration& d) {
   switch (d.type) {
     case kind::boolean: return "true or false";
-    case kind::integer: return std::string(d.power_of_two ? "a power of two, " : "a whole number, ") + range_text(d);
+    case kind::integer: return "a whole number, " + range_text(d);
     case kind::decimal: return "a number, " + range_text(d);
     case kind::text:
       if (!d.form.empty()) return d.form;
@@ -198,7 +198,7 @@ bool in_bounds(const declaration& d, const setting& v) {
     case kind::boolean: return true;
     case kind::integer: {
       const auto n = std::get<std::int64_t>(v);
-      return n >= d.min && n <= d.max && (!d.power_of_two || (n > 0 && (n & (n - 1)) == 0));
+      return n >= d.min && n <= d.max;
     }
     case kind::decimal: {
       const auto n = std::get<double>(v);
@@ -222,6 +222,7 @@ std::string explain_text(const values& v) {
   std::string out = "Changes take effect at the next start. Precedence: default < file < environment < flags.\n";
   std::string_view section;
   for (const auto& d : v.declared().all()) {
+    if (d.constant && v.get(d.name) == d.default_value) continue;
     if (section_of(d) != section) {
       section = section_of(d);
       out += "\n[" + std::string(section) + "]\n";
@@ -229,7 +230,6 @@ std::string explain_text(const values& v) {
     out += d.name + " = " + shown(d, v.get(d.name)) + "    (" + v.origin(d.name) + ")\n";
     out += "    " + d.meaning + '\n';
     out += "    " + bounds_text(d) + "; default " + shown(d, d.default_value);
-    if (d.fixed_at_creation) out += "; fixed when the data directory is created";
     out += "; " + environment_name(d.name);
     for (const auto& variable : d.also_from) out += ", else " + variable.name;
     out += '\n';
@@ -241,6 +241,7 @@ std::string explain_text(const values& v) {
 nlohmann::json explain_json(const values& v) {
   auto out = nlohmann::json::array();
   for (const auto& d : v.declared().all()) {
+    if (d.constant && v.get(d.name) == d.default_value) continue;
     nlohmann::json one{{"name", d.name},
                        {"type", name_of(d.type)},
                        {"meaning", d.meaning},
@@ -250,8 +251,7 @@ nlohmann::json explain_json(const values& v) {
                        {"origin", v.origin(d.name)},
                        {"environment", environment_name(d.name)},
                        {"secret", d.secret},
-                       {"restart", true},
-                       {"fixedAtCreation", d.fixed_at_creation}};
+                       {"restart", true}};
     if (d.type == kind::integer || d.type == kind::decimal) one.update({{"min", d.min}, {"max", d.max}});
     for (const auto& variable : d.also_from) one["alsoFrom"].push_back(variable.name);
     if (!d.unit.empty()) one["unit"] = d.unit;

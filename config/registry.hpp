@@ -44,11 +44,10 @@ struct declaration {
   std::int64_t min = 0, max = 0;  ///< bounds of a number, of a string's length in bytes, or of a list's size
   std::string unit{};             ///< "ms", "bytes", "%", …; empty: a count or none
   std::vector<std::string> choices{};
-  std::string form{};              ///< describes the format that `accepts` checks: "HOST:PORT"
-  predicate accepts{};             ///< optional validator for a string or for each list item
-  bool secret = false;             ///< never printed; `<name>File` names a file that holds it
-  bool fixed_at_creation = false;  ///< cannot change after the data directory is created
-  bool power_of_two = false;
+  std::string form{};                          ///< describes the format that `accepts` checks: "HOST:PORT"
+  predicate accepts{};                         ///< optional validator for a string or for each list item
+  bool secret = false;                         ///< never printed; `<name>File` names a file that holds it
+  bool constant = false;                       ///< no setting: see binder::constant
   bool enables_authentication = false;         ///< if it differs from its default
   bool essential = false;                      ///< listed first: most deployments need it
   std::vector<standard_variable> also_from{};  ///< the first one that is set applies; the file overrides it
@@ -133,6 +132,9 @@ struct sources {
   std::vector<flag> flags;                                       ///< later flags override earlier ones
 };
 
+/// Constants can be changed only if this environment variable is "yes". Tests, drills and benchmarks set it.
+inline constexpr std::string_view vary_constants_variable = "CREMA_VARY_CONSTANTS";
+
 /// Returns the environment variables of this process.
 std::vector<std::pair<std::string, std::string>> process_environment();
 
@@ -176,7 +178,7 @@ class values {
 values load(const registry& declared, const sources& from);
 
 /// The output of `crema config explain`: every setting with its description, bounds, default, current value and source.
-/// Settings are grouped by section, with the essential ones first. Secrets are masked.
+/// Settings are grouped by section, with the essential ones first. Secrets are masked. A constant is listed only if it was changed.
 std::string explain_text(const values& v);
 /// The same as JSON: [{name, type, meaning, default, bounds, min, max, unit, choices, value, origin, environment, secret, restart}].
 nlohmann::json explain_json(const values& v);

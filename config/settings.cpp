@@ -1,6 +1,5 @@
-// Declares the engine's settings. Each has its name, target member, bounds and description. The member's initializer is the default. Tuning
-// members that are not bound here are constant in the program; only tests and benchmarks change them. Setting names appear in operators'
-// files, so they are FROZEN once released.
+// Declares the engine's settings. Each has its name, target member, bounds and description. The member's initializer is the default.
+// A setting exists only where an operator has a reason to choose. Its name appears in operators' files, so it is FROZEN once released.
 #include "config/settings.hpp"
 
 #include <algorithm>
@@ -17,8 +16,6 @@ namespace crema::config {
 namespace {
 
 void bind_data(const binder& bind, node_settings& s) {
-  bind(s.runtime.partitions, "node.partitions", {.min = 1, .max = 1024, .fixed_at_creation = true, .power_of_two = true},
-       "Number of partitions across which each context's aggregates are distributed.");
   bind(s.data_directory, "data.directory", text("the path of a directory", is_directory_name),
        "Directory for the journal, all stored state and the log files (logs/). It must be on a local disk.");
   bind(s.store.state.map_bytes_max, "data.mapBytesMax", integer(4 * mib, 16 * tib, "bytes"),
@@ -27,30 +24,12 @@ void bind_data(const binder& bind, node_settings& s) {
   bind(s.store.state.reserve_bytes, "data.reserveBytes", integer(0, tib, "bytes"),
        "Disk space to keep free. With less free space, writes are rejected (503). If a commit would need this space, the node stops "
        "instead of filling the disk. 0 disables the reserve.");
-  bind(s.store.state.preallocate_bytes, "data.preallocateBytes", integer(0, 16 * gib, "bytes"),
-       "Disk space allocated in advance for the data file and released at shutdown. It is divided among a node's replicas, down to 4 MiB "
-       "each. 0 disables preallocation.");
-  bind(s.store.log.flush_bytes, "data.flushBytes", integer(64 * kib, 4 * gib, "bytes"),
-       "Size of committed changes in memory that triggers a flush to the data file. It is divided among a node's replicas, down to 4 MiB "
-       "each.");
-  bind(s.store.log.memory_bytes_max, "data.memoryBytesMax", integer(256 * kib, 16 * gib, "bytes"),
-       "Maximum memory for unflushed changes. Commits are throttled above twice data.flushBytes and wait for a flush at this limit. "
-       "Startup replays at most about this much of the write-ahead log. It is divided among a node's replicas, down to 16 MiB each.");
-  bind(s.store.log.snapshot_bytes_max, "data.snapshotBytesMax", integer(mib, 16 * tib, "bytes"),
-       "Amount of data that may be written while a read holds its snapshot. Beyond this amount, the read fails (503). At least twice "
-       "data.memoryBytesMax. Backups are exempt.");
-  bind(s.store.log.log.segment_bytes, "data.logSegmentBytes", integer(64 * kib, 1 * gib, "bytes"),
-       "Size of a write-ahead log segment. Segments are preallocated and reused. All shards of a node share one log.");
-  bind(s.store.log.log.kept_bytes, "data.logKeptBytes", integer(0, 16 * tib, "bytes"),
-       "Amount of flushed write-ahead log to retain, so that a replica that was down needs no snapshot. Retained segments are deleted "
-       "first when disk space is low. 0 retains none.");
-  bind(s.store.filter_bytes, "data.filterBytes", integer(0, 4 * gib, "bytes"),
-       "Memory per system for the Bloom filter that avoids index lookups for new keys. The default is enough for about 10 million distinct "
-       "strings. It is divided among the shards that a node leads. 0 disables the filter.");
-  bind(s.runtime.scrub_bytes_per_s, "data.scrubBytesPerSecond", integer(0, 4 * gib, "bytes"),
-       "Rate per system at which stored data is checked in the background: for corruption, and at the same rate, states against their "
-       "events. 0 disables "
-       "scrubbing.");
+
+  bind.constant(s.runtime.partitions, "node.partitions");
+  bind.constant(s.store.state.preallocate_bytes, "data.preallocateBytes");
+  bind.constant(s.store.log.flush_bytes, "data.flushBytes");
+  bind.constant(s.store.log.log.segment_bytes, "data.logSegmentBytes");
+  bind.constant(s.runtime.scrub_bytes_per_s, "data.scrubBytesPerSecond");
 }
 
 void bind_backup(const binder& bind, offsite::backup_settings& s) {
@@ -76,41 +55,14 @@ void bind_backup(const binder& bind, offsite::backup_settings& s) {
   bind(s.ca_file, "backup.s3.caFile", text(), "PEM file with additional CA certificates for backup.s3.endpoint.");
 }
 
-void bind_journal(const binder& bind, actors::runtime_settings& s) {
-  bind(s.journal_queue_max, "journal.queueMax", integer(100, 10000000),
-       "Maximum number of records waiting for a commit. Further requests are rejected (503).");
-}
-
 void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_settings& http) {
   bind(s.threads, "runtime.threads", integer(0, 1024),
        "Number of threads that run actors. 0 uses one per core, within the container's CPU limit.");
-  bind(s.idle, "runtime.idleMs", integer(10, 24 * hour_ms, "ms"),
-       "Time without a message after which an aggregate is passivated (removed from memory).");
-  bind(s.active_max, "runtime.activeMax", integer(16, 10000000),
-       "Soft limit on active aggregates, busy or idle. Above 1.5 times this number, requests are rejected (503).");
-  bind(s.passivate_above, "runtime.passivateAbove", integer(16, 10000000),
-       "Number of active aggregates above which idle ones are passivated, least recently used first. A small number makes better use of "
-       "the CPU cache.");
-  bind(s.cached_max, "runtime.cachedStatesMax", integer(0, 10000000),
-       "Maximum number of passivated aggregates per context whose states (about 300 bytes each) and keys are cached. It is divided equally "
-       "among the partitions, rounded down, and among the shards that a node leads, down to 4096 each.");
-  bind(s.mailbox_max, "runtime.mailboxMax", integer(1, 1000000),
-       "Maximum number of messages waiting for one aggregate. Further requests to that aggregate are rejected (503).");
-  bind(s.in_flight_max, "runtime.inFlightMax", integer(1, 1000000),
-       "Maximum number of concurrent requests. Further requests are rejected (503).");
-  bind.also(http.in_flight_max, "runtime.inFlightMax");
-  bind(s.queue_above, "runtime.queueAbove", integer(1, 1000000),
-       "Number of running requests above which new ones wait in a queue. More are started only while the node is otherwise idle. A request "
-       "that would spend more than half of its time in the queue is rejected (503).");
-  bind(s.backlog_change_max, "runtime.backlogChangeMax", integer(1, 50000),
-       "Maximum number of dead letters, calls or waiting messages that one request replays or drops in each shard.");
   bind(s.outbox_max, "runtime.outboxMax", integer(100, 1000000000),
        "Maximum number of durable messages and notifications waiting for one context, for example while it is stopped. Requests that would "
        "add more are rejected (503).");
   bind(s.timers_max, "runtime.timersMax", integer(1, 1000000000),
        "Maximum number of pending timers of one context. Requests that would set another are rejected (503).");
-  bind(s.timer_batch_size, "runtime.timerBatchSize", integer(1, 100000),
-       "Number of due timers that fire per commit. Larger batches work off a backlog sooner but delay requests more.");
   bind(s.ask_time_limit, "runtime.askTimeoutMs", integer(1, 10 * minute_ms, "ms"),
        "Maximum time that a context waits for another context's reply.");
   bind(http.request_time_limit_ms, "runtime.requestTimeoutMs", integer(1, 10 * minute_ms, "ms"),
@@ -118,27 +70,25 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.step_timeout, "runtime.stepTimeoutMs", integer(100, hour_ms, "ms"),
        "Maximum time for one call of a rule, policy, projection or reader. After it, the thread is replaced and the message becomes a "
        "dead letter.");
-  bind(s.poison_attempts, "runtime.poisonAttempts", integer(1, 1000),
-       "Number of failed attempts after which a message becomes a dead letter. An undo is instead retried with backoff until it succeeds.");
-  bind(s.undo_retry_max, "runtime.undoRetryMaxMs", integer(s.undo_retry_min.count(), 24 * hour_ms, "ms"),
-       "Maximum delay between attempts of a failing undo.");
   bind(s.restart_intensity, "runtime.restartIntensity", integer(0, 100000),
-       "Maximum number of restarts that a supervisor allows within runtime.restartPeriodMs. A further failure escalates to the parent "
+       "Maximum number of restarts that a supervisor allows within 10 seconds. A further failure escalates to the parent "
        "supervisor.");
-  bind(s.restart_period, "runtime.restartPeriodMs", integer(1, hour_ms, "ms"), "Time window for runtime.restartIntensity.");
   bind(s.idempotency_ttl, "runtime.idempotencyHours", integer(1, 8760, "hours"),
        "Retention time of an Idempotency-Key and its first response.");
   bind(s.clock_settle, "runtime.clockSettleMs", integer(0, hour_ms, "ms"),
        "Time for which the system clock must be stable after a jump before the node adopts the new time.");
-  bind(s.sort_rows_max, "runtime.sortRowsMax", integer(100, 10000000),
-       "Number of rows per shard that a scan skips before it returns a short page. Also limits the groups of a sum, and the rows that a "
-       "page number skips without an index.");
-  bind(s.build_step_size, "runtime.buildStepSize", integer(1, 100000),
-       "Number of records, rows or index entries per step when building a view or finder, or refolding states. Larger steps shorten the "
-       "build but delay commands more.");
-  bind(s.refold_on_read_max, "runtime.refoldOnReadMax", integer(0, 10000),
-       "Maximum number of events that a read folds while its context is refolded. A longer aggregate returns 503 until its turn. Such a "
-       "read delays the other requests of its thread.");
+
+  bind.constant(s.journal_queue_max, "journal.queueMax");
+  bind.constant(s.idle, "runtime.idleMs");
+  bind.constant(s.active_max, "runtime.activeMax");
+  bind.constant(s.mailbox_max, "runtime.mailboxMax");
+  bind.constant(s.in_flight_max, "runtime.inFlightMax");
+  bind.also(http.in_flight_max, "runtime.inFlightMax");
+  bind.constant(s.backlog_change_max, "runtime.backlogChangeMax");
+  bind.constant(s.poison_attempts, "runtime.poisonAttempts");
+  bind.constant(s.undo_retry_max, "runtime.undoRetryMaxMs");
+  bind.constant(s.sort_rows_max, "runtime.sortRowsMax");
+  bind.constant(s.build_step_size, "runtime.buildStepSize");
 }
 
 void bind_books(const binder& bind, actors::runtime_settings& s) {
@@ -148,14 +98,10 @@ void bind_books(const binder& bind, actors::runtime_settings& s) {
 }
 
 void bind_traces(const binder& bind, node_settings& s) {
-  bind(s.traces.spans_max, "trace.bufferSpans", integer(0, 10000000),
-       "Number of recent spans kept in memory for /actuator/traces. As many spans about failures are kept in addition.");
   bind(s.http.trace_sample_percent, "trace.samplePercent", integer(0, 100, "%"),
        "Percentage of requests to sample. The sampling decision in a traceparent header takes precedence.");
-  bind(s.http.trace_samples_per_s, "trace.samplesPerSecond", integer(0, 10000000),
-       "Maximum number of requests per second that trace.samplePercent samples. 0 disables the limit.");
-  bind(s.traces.slow, "trace.slowMs", integer(0, hour_ms, "ms"),
-       "Minimum duration of spans that are kept even if their request is not sampled. 0 disables this rule. Failed spans are always kept.");
+
+  bind.constant(s.traces.slow, "trace.slowMs");
 }
 
 void bind_log(const binder& bind, telemetry::log_settings& s) {
@@ -166,9 +112,9 @@ void bind_log(const binder& bind, telemetry::log_settings& s) {
   bind.choice(
       s.format, "log.format", {{"automatic", style::automatic}, {"text", style::text}, {"json", style::json}},
       "Format of console output. automatic selects text on a terminal and JSON lines otherwise. Log files always contain JSON lines.");
-  bind(s.file_bytes_max, "log.fileBytesMax", integer(64 * kib, 4 * gib, "bytes"), "Size at which a log file is rotated.");
-  bind(s.files_max, "log.filesMax", integer(1, 1000), "Number of rotated files to keep for each log.");
   bind(s.access_log, "log.access", boolean(), "Whether each request is written to the access log.");
+
+  bind.constant(s.file_bytes_max, "log.fileBytesMax");
 }
 
 void bind_faults(const binder& bind, node_settings& s) {
@@ -180,12 +126,11 @@ void bind_faults(const binder& bind, node_settings& s) {
 }
 
 void bind_budgets(const binder& bind, http::budget_settings& s) {
-  bind(s.enabled, "http.budget.enabled", boolean(),
-       "Shares the node fairly among clients without a staff role. When something is scarce, the client that uses most is refused first.");
-  bind(s.memory_bytes, "http.budget.memoryBytes", integer(256 * kib, 64 * gib, "bytes"),
-       "Memory for the connections, requests and unsent responses of such clients. Above it, the one with the most loses a connection.");
   bind(s.writes_per_minute, "http.budget.writesPerMinute", integer(2, 100000000),
        "Ceiling of the commands and sign-ins of all strangers. Above it, those who have more than a fair share are rejected (429).");
+
+  bind.constant(s.enabled, "http.budget.enabled");
+  bind.constant(s.memory_bytes, "http.budget.memoryBytes");
 }
 
 void bind_http(const binder& bind, http::server_settings& s) {
@@ -200,48 +145,23 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "PEM file with a CA certificate. If set, every client must present a certificate issued by this CA (mutual TLS).");
   bind(s.hsts_s, "http.hstsSeconds", integer(0, 63072000, "s"),
        "The max-age of the Strict-Transport-Security header, which is sent over HTTPS, except to localhost. 0 omits the header.");
-  bind(s.threads, "http.threads", integer(0, 1024),
-       "Number of threads that serve connections. 0 uses one per core, within the container's CPU limit.");
-  bind(s.remote_query_threads, "http.remoteQueryThreads", integer(1, 1024),
-       "Maximum number of queries and event streams that wait concurrently for shards on other nodes (see cluster.replicas). Further ones "
-       "are queued.");
   bind(s.connections_max, "http.connectionsMax", integer(1, 1000000),
        "Maximum number of open connections. Further connections are closed immediately.");
   bind(s.body_bytes_max, "http.bodyBytesMax", integer(kib, 64 * mib, "bytes"),
        "Maximum size of a request body. Larger requests are rejected (413).");
-  bind(s.webhook_body_bytes_max, "http.webhookBodyBytesMax", integer(kib, 64 * mib, "bytes"),
-       "Maximum size of a request body for paths under /webhooks.");
-  bind(s.prefer_wait_max_s, "http.preferWaitMaxSeconds", integer(0, 3600, "s"),
-       "Maximum time that a request with 'Prefer: wait' waits for a pending resource. Keep it below the timeouts of proxies. 0 ignores the "
-       "preference.");
-  bind(s.header_bytes_max, "http.headerBytesMax", integer(kib, mib, "bytes"),
-       "Maximum size of the request headers. Larger requests are rejected (431).");
-  bind(s.uri_bytes_max, "http.uriBytesMax", integer(64, mib, "bytes"),
-       "Maximum length of the request target. Longer targets are rejected (414).");
   bind(s.request_read_timeout_ms, "http.requestReadTimeoutMs", integer(10, hour_ms, "ms"),
        "Timeout for receiving a request, measured from its first byte.");
   bind(s.keep_alive_idle_ms, "http.keepAliveIdleMs", integer(10, hour_ms, "ms"),
        "Maximum idle time of a connection between requests. Set it higher than the idle timeout of any proxy or load balancer, or some "
        "requests will fail with 502. It is capped at http.requestReadTimeoutMs while more than 75% of http.connectionsMax are in use.");
-  bind(s.write_timeout_ms, "http.writeTimeoutMs", integer(10, hour_ms, "ms"), "Timeout for sending a response to a client.");
   bind(s.drain_delay_ms, "http.drainDelayMs", integer(0, hour_ms, "ms"),
        "Time during a graceful shutdown in which readiness is DOWN but requests are still accepted. Set it higher than the time that the "
        "load balancer needs to detect the change.");
   bind(s.drain_limit_ms, "http.drainTimeoutMs", integer(0, hour_ms, "ms"),
        "Maximum time that a graceful shutdown waits for requests in flight.");
-  bind(s.drain_idle_ms, "http.drainIdleMs", integer(0, hour_ms, "ms"),
-       "Time for which idle connections stay open during a graceful shutdown.");
-  bind(s.page_size_default, "http.pageSizeDefault", integer(1, 100000), "Number of rows per page if the request specifies no size.");
-  bind(s.page_size_max, "http.pageSizeMax", integer(1, 100000),
-       "Maximum number of rows per page. Larger requested sizes are reduced to this value.");
-  bind.require_ordered("http.pageSizeDefault", "http.pageSizeMax");
-  bind.require_ordered("http.drainIdleMs", "http.drainTimeoutMs");
   bind(s.require_idempotency_key, "http.requireIdempotencyKey", boolean(),
        "Rejects writes to resources without an Idempotency-Key (400). Many clients retry automatically, which creates duplicates unless "
        "the request has a key.");
-  bind(s.compress_bytes_min, "http.compressBytesMin", integer(0, gib, "bytes"),
-       "Minimum size of responses to compress (zstd or gzip, according to Accept-Encoding). Event streams are never compressed. 0 disables "
-       "compression.");
   bind(s.cors_origins, "http.corsOrigins", list("origins (https://app.example) or *", is_origin),
        "Origins allowed to make cross-origin requests (CORS). * allows any origin, without credentials. If empty, none are allowed.");
   bind(s.cors_credentials, "http.corsCredentials", boolean(),
@@ -249,22 +169,15 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.trusted_proxies, "http.trustedProxies", list("addresses or networks (10.0.0.0/8)", is_address_or_network),
        "Proxies whose X-Forwarded-* and Forwarded headers are trusted. If empty, these headers are not trusted.");
   bind_budgets(bind, s.budget);
-  bind(s.event_streams_max, "http.eventStreamsMax", integer(0, 100000),
-       "Maximum number of open event streams (SSE, or NDJSON with follow). Those of clients without a staff role count against "
-       "http.budget.memoryBytes instead.");
-  bind(s.event_heartbeat_ms, "http.sseHeartbeatMs", integer(100, 10 * minute_ms, "ms"),
-       "Interval between heartbeats on an idle event stream. A heartbeat is a comment in SSE and an empty line in NDJSON.");
   bind(s.tokens.keys_file, "security.keysFile", authenticating(text()),
        "JSON Web Key Set file with the token issuer's public keys. Enables authentication. Reloaded on SIGHUP. Without any authentication, "
        "every client that can connect has full access, except to management endpoints.");
   bind(s.tokens.keys_url, "security.keysUrl", authenticating(http_url()),
        "URL of the issuer's JSON Web Key Set (jwks_uri), as an alternative to security.keysFile. The last fetched keys stay in use while "
        "the URL is unavailable.");
-  bind(s.tokens.keys_every, "security.keysRefreshSeconds", integer(1, 86400, "s"), "Interval at which security.keysUrl is fetched.");
   bind(s.tokens.issuer, "security.issuer", text(), "Required issuer (iss claim) of tokens.");
   bind(s.tokens.audience, "security.audience", text(), "Required audience (aud claim) of tokens.");
   bind(s.tokens.roles_claim, "security.rolesClaim", text(), "Path of the token claim that lists the roles, such as realm_access.roles.");
-  bind(s.tokens.leeway_s, "security.leewaySeconds", integer(0, 3600, "s"), "Tolerated clock skew between the token issuer and the node.");
   bind(s.sign_in.client_id, "security.clientId", text(),
        "OpenID Connect client ID at security.issuer. Enables browser sign-in. Register /session/callback as the redirect URI.");
   bind(s.sign_in.client_secret, "security.clientSecret", secret(),
@@ -286,19 +199,28 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.management_token, "http.managementToken", secret(),
        "Bearer token for the management endpoints under /actuator (contexts, dead letters, backup, faults). If unset, they accept only "
        "local clients and no cross-origin requests.");
+
+  bind.constant(s.threads, "http.threads");
+  bind.constant(s.header_bytes_max, "http.headerBytesMax");
+  bind.constant(s.uri_bytes_max, "http.uriBytesMax");
+  bind.constant(s.drain_idle_ms, "http.drainIdleMs");
+  bind.constant(s.page_size_default, "http.pageSizeDefault");
+  bind.constant(s.page_size_max, "http.pageSizeMax");
+  bind.constant(s.compress_bytes_min, "http.compressBytesMin");
+  bind.constant(s.event_streams_max, "http.eventStreamsMax");
+  bind.constant(s.event_heartbeat_ms, "http.sseHeartbeatMs");
+  bind.constant(s.tokens.keys_every, "security.keysRefreshSeconds");
+  bind.constant(s.tokens.leeway_s, "security.leewaySeconds");
 }
 
 void bind_feed(const binder& bind, feed::feed_settings& s) {
-  bind(s.linger_ms, "feed.lingerMs", integer(0, 1000, "ms"),
-       "Minimum interval between deliveries to waiting consumers. A longer interval gives larger batches under load. The interval is at "
-       "least 16 ms while the node uses over half of the machine's cores.");
-  bind(s.wait_ms_max, "feed.waitMaxMs", integer(100, minute_ms, "ms"), "Maximum time that a consumer's request waits for events.");
-  bind(s.batch_bytes_max, "feed.batchBytesMax", integer(kib, 4 * mib, "bytes"),
-       "Target size of a batch of events. The batch ends with the event that reaches this size.");
   bind(s.acknowledge_ms, "feed.ackTimeoutMs", integer(100, 24 * hour_ms, "ms"),
        "Time after which an unacknowledged batch from GET /events?group= is redelivered.");
-  bind(s.groups_max, "feed.groupsMax", integer(1, 100000),
-       "Maximum number of consumer groups. Further groups are rejected (409 or POLICY_VIOLATION).");
+
+  bind.constant(s.linger_ms, "feed.lingerMs");
+  bind.constant(s.wait_ms_max, "feed.waitMaxMs");
+  bind.constant(s.batch_bytes_max, "feed.batchBytesMax");
+  bind.constant(s.groups_max, "feed.groupsMax");
 }
 
 void bind_cluster(const binder& bind, cluster::node_settings& s) {
@@ -326,13 +248,6 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.remove_after, "cluster.removeAfterMs", integer(0, 24 * hour_ms, "ms"),
        "Time after which an unresponsive node is removed from the cluster, unless it is listed in cluster.join. Intended for autoscaling. "
        "0 disables automatic removal.");
-  bind(s.query_time_limit, "cluster.queryTimeoutMs", integer(1000, minute_ms, "ms"),
-       "Timeout for each response from a shard without a local replica (see cluster.replicas). After this time, the query returns 503. It "
-       "should cover a failover and the longest sort.");
-  bind(s.fitness.slow_sync, "cluster.slowSyncMs", integer(1, minute_ms, "ms"),
-       "A node is unfit if its median log sync takes longer than this, and more than four times as long as on the other nodes.");
-  bind(s.fitness.clock_offset_max, "cluster.clockOffsetMaxMs", integer(1000, hour_ms, "ms"),
-       "A node is unfit if its clock differs from a majority of the nodes by more than this.");
   bind(s.peer_connections.listen, "cluster.listen", text("HOST:PORT", is_host_and_port),
        "Address on which the node accepts connections from other nodes.");
   bind(s.peer_connections.advertise, "cluster.advertise", text(), "Address advertised to other nodes. If empty, cluster.listen is used.");
@@ -344,8 +259,6 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.peer_connections.key_file, "cluster.keyFile", text(), "PEM file with the private key for cluster.certificateFile.");
   bind(s.peer_connections.authority_file, "cluster.authorityFile", text(),
        "PEM file with the certificate of the CA that signs the node certificates. This CA must sign no other certificates.");
-  bind(s.peer_connections.silence_max, "cluster.peerTimeoutMs", integer(100, minute_ms, "ms"),
-       "Time without a response after which a peer is considered unreachable.");
   bind(s.peer_connections.file_bytes_per_s, "cluster.copyBytesPerSecond", integer(mib, 64 * gib, "bytes"),
        "Maximum transfer rate of a snapshot to a new or lagging node.");
 }
@@ -401,22 +314,15 @@ void bind_calls(const binder& bind, const std::string& name, actors::service_set
   const auto at = name + ".";
   bind(s.rate_per_second, at + "ratePerSecond", integer(0, 10000000, "requests/s"),
        "Maximum request rate from the whole cluster to " + name + ". 0 disables the limit.");
-  bind(s.retry_min, at + "retryMinMs", integer(1, hour_ms, "ms"),
-       "Initial delay before a call is retried. The delay doubles with each attempt, with jitter.");
   bind(s.retry_max, at + "retryMaxMs", integer(1, 24 * hour_ms, "ms"),
        "Maximum delay between attempts, unless the service requests a longer one (Retry-After).");
-  bind(s.repeatable_for_max, at + "repeatableForMaxMs", integer(0, 30 * (24 * hour_ms), "ms"),
-       "Upper limit on the period in which a request may be resent. After this period, the call's outcome is looked up. 0 uses the period "
-       "that the system declares.");
   bind(s.unknown_after, at + "unknownAfterMs", integer(1, 30 * (24 * hour_ms), "ms"),
        "Time after the last possible attempt at which an unresolved call ends as unknown.");
-  bind(s.queue_wait_max, at + "queueWaitMaxMs", integer(1, hour_ms, "ms"),
-       "Longest expected wait for a concurrency slot. Beyond it, a request that would make a fail-fast call is rejected (503).");
-  bind(s.lookup_requests_max, at + "lookupRequestsMax", integer(1, 100000),
-       "Maximum number of requests per lookup, for example to page through a list.");
-  bind(s.refusal_threshold, at + "refusalThreshold", integer(1, 100000),
-       "Number of calls in a row that the service must refuse before the health endpoint reports it.");
-  bind.require_ordered(at + "retryMinMs", at + "retryMaxMs");
+
+  bind.constant(s.retry_min, at + "retryMinMs");
+  bind.constant(s.repeatable_for_max, at + "repeatableForMaxMs");
+  bind.constant(s.queue_wait_max, at + "queueWaitMaxMs");
+  bind.constant(s.lookup_requests_max, at + "lookupRequestsMax");
 }
 
 void bind_service(const binder& bind, const context_declaration& c, const std::string& system_prefix, node_settings& n) {
@@ -506,7 +412,6 @@ std::optional<std::string> contradiction_in(const values& v) {
 void bind_settings(const binder& bind, node_settings& n) {
   bind_time_zone(bind, n);
   bind_data(bind, n);
-  bind_journal(bind, n.runtime);
   bind_runtime(bind, n.runtime, n.http);
   bind.also(n.http.sum_rows_max, "runtime.sortRowsMax");
   bind_books(bind, n.runtime);

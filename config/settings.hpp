@@ -45,6 +45,16 @@ class binder {
     registry_->add(name, d, meaning, setting_of(member, d));
   }
 
+  /// Names a number, duration or bool that an operator has no reason to choose. Only tests can change it (vary_constants_variable). The
+  /// name of a duration ends in Ms or Seconds. If a message or a page uses the name, docs/settings.md gives the value.
+  template <class T>
+  void constant(T& member, const std::string& name) const {
+    auto d = std::is_same_v<T, bool> ? boolean() : integer(0, 16 * tib);
+    if (is_duration<T>) d.unit = name.ends_with("Ms") ? "ms" : "s";
+    d.constant = true;
+    (*this)(member, name, std::move(d), "A constant that was changed for a test.");
+  }
+
   /// Binds an enumeration, or a bool with named values.
   template <class T>
   void choice(T& member, const std::string& name, const std::vector<std::pair<std::string, T>>& choices, std::string_view meaning) const {

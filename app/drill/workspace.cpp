@@ -33,7 +33,8 @@ namespace {
 
 // A user's settings could connect the drill's nodes to real data, or to a real payment provider.
 std::vector<char*> environment_without_settings() {
-  std::vector<char*> kept;
+  static std::string vary_constants = "CREMA_VARY_CONSTANTS=yes";  // a drill's nodes are smaller than real ones
+  std::vector<char*> kept{vary_constants.data()};
   for (char** entry = environ; *entry != nullptr; ++entry)
     if (const std::string_view text = *entry;
         !text.starts_with("CREMA_") && !text.starts_with("OTEL_") && !text.starts_with("NOTIFY_SOCKET="))

@@ -49,7 +49,7 @@ class shard_reader final : public storage::store {
     std::function<void(const std::string& node, std::string message)> send;  ///< what is lost is sent again
     actors::runtime_settings runtime{};                                      ///< for the limits of queries
     std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
-    std::chrono::milliseconds time_limit{0};                                 ///< of each question: cluster.queryTimeoutMs
+    std::chrono::milliseconds time_limit{0};                                 ///< of each question
   };
 
   explicit shard_reader(parts p);

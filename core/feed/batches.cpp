@@ -15,8 +15,7 @@ using nlohmann::json;
 
 rejection rejection_of(group_error why) {
   switch (why) {
-    case group_error::policy_violation:
-      return rejection::conflict("The limit feed.groupsMax is reached; delete an unused group, or raise the setting.");
+    case group_error::policy_violation: return rejection::conflict("The limit feed.groupsMax is reached; delete an unused group.");
     case group_error::group_id_not_found: return rejection::no_such("group");
     case group_error::non_empty_group: return rejection::conflict("This group has members; stop them first.");
     default:

@@ -199,10 +199,9 @@ bool is_handled_remotely(const system_facade& facade, const request& r) {
 
 response show_spans(const json& found, const request& r) {
   if (!found.empty()) return json_document(found);
-  return not_found(
-      r,
-      "No span of this trace was found. Each running node keeps its last trace.bufferSpans spans of requests that failed, were "
-      "slow, or were sampled (trace.samplePercent).");
+  return not_found(r,
+                   "No span of this trace was found. Each running node keeps only recent spans, of requests that failed, were "
+                   "slow, or were sampled (trace.samplePercent).");
 }
 
 operation_plan ask_leader(system_facade& facade, const request& r, std::string base) {

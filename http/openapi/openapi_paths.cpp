@@ -438,7 +438,7 @@ void add_groups(json& paths, const server_settings& settings) {
        {query("group", name, "The next batch of this consumer group, as NDJSON. Not together with `from`, `follow`, `type` and `id`."),
         query("member", name, "With `group`: the reader's name, which operators see."),
         query("size", between(1, settings.page_size_max), "With `group`: the maximum number of events. Default: 100."),
-        query("waitMs", at_least(0), "With `group`: how long to wait for a batch, up to the setting feed.waitMaxMs.")})
+        query("waitMs", at_least(0), "With `group`: how long to wait for a batch, up to 30 seconds.")})
     get["parameters"].push_back(more);
   get["responses"]["200"]["headers"]["Crema-Receipt"] =
       described({{"schema", text}}, "The receipt for acknowledging a consumer group's batch, if the batch has events.");

@@ -261,7 +261,7 @@ json setting_schema() {
                  {"type", one_of({"boolean", "integer", "decimal", "text", "list", "choice"})},
                  {"default", value},
                  {"value", described(value, "Secrets are shown as asterisks.")},
-                 {{"secret", "restart", "fixedAtCreation"}, boolean_schema}},
+                 {{"secret", "restart"}, boolean_schema}},
                 {{{"min", "max"}, number}, {"unit", text}, {{"choices", "alsoFrom"}, list_of(text)}});
 }
 

@@ -48,7 +48,7 @@ named_group open_group(const request& r) {
   const auto name = text_at(r.body, "group_id");
   auto g = find_group(r, name, group_error::none);
   if (g.why == group_error::none) g.is = r.at.events.groups().open(name, r.at.events.now_ms(), g.why);
-  if (g.why == group_error::policy_violation) r.warn("The limit feed.groupsMax is reached; delete a group, or raise the setting.");
+  if (g.why == group_error::policy_violation) r.warn("The limit feed.groupsMax is reached; delete an unused group.");
   return g;
 }
 

@@ -20,28 +20,18 @@ void bind_listener(const config::binder& bind, listener_settings& s) {
        "Address advertised to Kafka clients. If empty, kafka.listen is used.");
   bind.choice(s.compressed_by, "kafka.compression", {{"none", compression::none}, {"gzip", compression::gzip}, {"zstd", compression::zstd}},
               "Compression of events sent to Kafka clients. Some clients need an additional library for zstd.");
-  bind(s.connections_max, "kafka.connectionsMax", config::integer(1, 100000),
-       "Maximum number of open Kafka connections. Further connections are closed immediately.");
-  bind(s.request_bytes_max, "kafka.requestBytesMax", config::integer(config::kib, 16 * config::mib, "bytes"),
-       "Maximum size of a Kafka request. A larger request closes the connection.");
-  bind(s.request_entries_max, "kafka.requestEntriesMax", config::integer(16, 100000),
-       "Maximum total number of topics, partitions, groups and members in a request. A larger request closes the connection.");
+  bind.constant(s.connections_max, "kafka.connectionsMax");
+  bind.constant(s.request_bytes_max, "kafka.requestBytesMax");
+  bind.constant(s.request_entries_max, "kafka.requestEntriesMax");
 }
 
 void bind_groups(const config::binder& bind, feed::feed_settings& s) {
   bind(s.aliases, "kafka.aliases", config::list("NAME=TOPIC", config::is_assignment),
        "Additional topic names, such as orders=shop.order. The suffix /1, /2, /4 or /16 sets the alias's number of partitions per shard "
        "(default 8).");
-  bind(s.members_max, "kafka.membersMax", config::integer(1, 1000),
-       "Maximum number of members per consumer group. Further members are rejected (GROUP_MAX_SIZE_REACHED).");
-  bind(s.member_bytes_max, "kafka.memberBytesMax", config::integer(config::kib, config::mib, "bytes"),
-       "Maximum total size of a member's names and subscriptions, and maximum size of its assignment. Larger ones are rejected "
-       "(POLICY_VIOLATION).");
-  bind(s.groups_bytes_max, "kafka.groupsBytesMax", config::integer(config::kib, 1024 * config::mib, "bytes"),
-       "Maximum memory for the members, assignments and offset metadata of all groups. Requests that need more are rejected "
-       "(POLICY_VIOLATION).");
-  bind(s.join_delay_ms, "kafka.joinDelayMs", config::integer(0, config::minute_ms, "ms"),
-       "Time that an empty group waits for more members before its first rebalance.");
+  bind.constant(s.member_bytes_max, "kafka.memberBytesMax");
+  bind.constant(s.groups_bytes_max, "kafka.groupsBytesMax");
+  bind.constant(s.join_delay_ms, "kafka.joinDelayMs");
 }
 
 std::optional<std::string> unreachable_address(const config::values& v) {

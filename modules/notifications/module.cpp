@@ -17,7 +17,6 @@ void bind_webhook(const config::binder& bind, webhook_settings& s) {
   bind(s.keys, "notify.webhookSecret", config::secret(),
        "Signing key in the Standard Webhooks format: whsec_ followed by Base64. To rotate keys, give two, separated by a comma; each "
        "request then has both signatures. If unset, requests are not signed.");
-  bind(s.timeout, "notify.webhookTimeoutMs", config::integer(10, 10 * config::minute_ms, "ms"), "Timeout for one webhook request.");
   bind.require(config::ca_file_needs_https("notify.webhookCaFile", "notify.webhookUrl"));
 }
 
@@ -32,21 +31,15 @@ void bind_smtp(const config::binder& bind, smtp_settings& s) {
   bind(s.password, "notify.smtp.password", config::secret(), "Password for notify.smtp.user.");
   bind(s.ca_file, "notify.smtp.caFile", config::text(),
        "PEM file of CA certificates to trust for the mail server, in addition to the system trust store.");
-  bind(s.timeout, "notify.smtp.timeoutMs", config::integer(10, 10 * config::minute_ms, "ms"), "Timeout for sending one e-mail.");
 }
 
 void bind_retries(const config::binder& bind, actors::runtime_settings& s) {
-  bind(s.notify_retry_min, "notify.retryMinMs", config::integer(1, config::hour_ms, "ms"),
-       "Initial delay before a failed delivery is retried. The delay doubles with each failure.");
+  bind.constant(s.notify_retry_min, "notify.retryMinMs");
   bind(s.notify_retry_max, "notify.retryMaxMs", config::integer(1, 24 * config::hour_ms, "ms"),
        "Maximum delay between delivery attempts, unless the receiver requests a longer one (Retry-After).");
-  bind(s.notify_tries_max, "notify.attemptsMax", config::integer(1, 1000000),
-       "Number of failed attempts after which a notification becomes a dead letter. A permanent rejection is not retried.");
+  bind.constant(s.notify_tries_max, "notify.attemptsMax");
   bind(s.notify_age_max, "notify.ageMaxMs", config::integer(config::second_ms, 30 * (24 * config::hour_ms), "ms"),
        "Age after which a notification becomes a dead letter at its next failed attempt.");
-  bind(s.notify_concurrent_max, "notify.maxConcurrent", config::integer(1, 1000),
-       "Maximum number of concurrent deliveries per context. Receivers that failed before use at most half of them.");
-  bind.require_ordered("notify.retryMinMs", "notify.retryMaxMs");
 }
 
 std::optional<std::string> missing_setting(const config::values& v) {

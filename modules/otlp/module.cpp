@@ -34,8 +34,7 @@ class otlp_module final : public node_module {
          "Additional resource attributes of exported spans. Values are percent-encoded.");
     bind(settings_.ca_file, "trace.otlp.caFile", config::text(),
          "PEM file of CA certificates to trust for trace.otlp.url, in addition to the system trust store.");
-    bind(settings_.interval, "trace.otlp.intervalMs", config::integer(10, config::hour_ms, "ms"), "Interval between span exports.");
-    bind(settings_.timeout, "trace.otlp.timeoutMs", config::integer(10, 10 * config::minute_ms, "ms"), "Timeout for one export request.");
+    bind.constant(settings_.interval, "trace.otlp.intervalMs");
     bind.require(config::ca_file_needs_https("trace.otlp.caFile", "trace.otlp.url"));
   }
 

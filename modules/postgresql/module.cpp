@@ -23,8 +23,7 @@ class postgresql_module final : public node_module {
          "postgresql://crema@db.example:5432/shop?sslmode=verify-full. "
          "If empty, nothing is copied.");
     bind(settings_.password, "postgresql.password", config::secret(), "Password for postgresql.url.");
-    bind(settings_.remembered_max, "postgresql.cachedRowsMax", config::integer(1, 1'000'000'000),
-         "Maximum number of rows per view that are cached in memory to avoid reading them before an update.");
+    bind.constant(settings_.remembered_max, "postgresql.cachedRowsMax");
     bind.require([](const config::values& v) -> std::optional<std::string> {
       if (!has_password(v.get_text("postgresql.url"))) return std::nullopt;
       return "postgresql.url contains a password, which would be displayed: move the password to a file and set postgresql.passwordFile";

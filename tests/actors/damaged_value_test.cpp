@@ -179,7 +179,7 @@ TEST_CASE("damaged value: given an unreadable row or checkpoint of a view, then 
   CHECK(n.view_row<cafeteria::mypage>(0, 3).value().phone_number == "020");
 }
 
-TEST_CASE("cached states: as many aggregates as runtime.cachedStatesMax says come back without a read, each as it was left") {
+TEST_CASE("cached states: as many aggregates as cached_max says come back without a read, each as it was left") {
   auto s = settings();
   s.partitions = 1;
   s.passivate_above = 1;

@@ -89,7 +89,7 @@ TEST_CASE("refold: given commands at any moment, then no decision sees an old st
   }
 }
 
-TEST_CASE("refold: given an outdated row, then a read folds it if it has at most runtime.refoldOnReadMax events") {
+TEST_CASE("refold: given an outdated row, then a read folds it if it has at most refold_on_read_max events") {
   CHECK(club_node(second, old_data(80, 38)).points_of(regular) == 30);
   CHECK_THROWS_AS(club_node(second, old_data(80, 39)).points_of(regular), query_rejected);
 }

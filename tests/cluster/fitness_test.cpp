@@ -48,7 +48,7 @@ struct three_nodes {
 
 }  // namespace
 
-TEST_CASE("fitness: a disk is slow above cluster.slowSyncMs, and above four times the majority's time") {
+TEST_CASE("fitness: a disk is slow above slow_sync, and above four times the majority's time") {
   three_nodes t;
   const auto others = GENERATE(1ms, 200ms);
   const auto limit = std::max(100ms, 4 * others);
@@ -99,7 +99,7 @@ TEST_CASE("fitness: a slow disk stays unfit near the limit, and through short re
   CHECK(t.unready().empty());
 }
 
-TEST_CASE("fitness: a clock is wrong within a second of exceeding cluster.clockOffsetMaxMs") {
+TEST_CASE("fitness: a clock is wrong within a second of exceeding clock_offset_max") {
   three_nodes t;
   const auto sign = GENERATE(1, -1);
   t["n2"].clock_error = sign * 2000ms;

@@ -71,7 +71,7 @@ TEST_CASE("settings: file, then environment, then flags") {
 }
 
 TEST_CASE("settings: every declared setting can be set to its own value from the environment") {
-  sources from;
+  sources from{{}, {{"CREMA_VARY_CONSTANTS", "yes"}}, {}};
   const auto all = sample_settings();
   const auto value_of = [](const declaration& d) { return d.secret ? setting("s3cret") : d.default_value; };  // a secret is never empty
   for (const auto& d : all.all()) from.environment.emplace_back(environment_name(d.name), value_text(value_of(d)));
@@ -90,7 +90,8 @@ TEST_CASE("settings: a misspelled name is reported with its source and the close
   CHECK_THAT(file_fault(R"({"sugar": 2})"), Contains("settings.json:1: sugar is not a setting; see crema config explain"));
   CHECK(fault({{}, {{"CREMA_HTTP__LISTN", "x"}}, {}}) == "CREMA_HTTP__LISTN is not a setting; the nearest is CREMA_HTTP__LISTEN");
   CHECK(fault({{}, {{"CREMA_HTTP_LISTEN", "x"}}, {}}) == "CREMA_HTTP_LISTEN is not a setting; the nearest is CREMA_HTTP__LISTEN");
-  CHECK(fault({{}, {}, {{"runtime.idelMs", "1", "--set"}}}) == "--set: runtime.idelMs is not a setting; the nearest is runtime.idleMs");
+  CHECK(fault({{}, {}, {{"runtime.askTimeuotMs", "1", "--set"}}}) ==
+        "--set: runtime.askTimeuotMs is not a setting; the nearest is runtime.askTimeoutMs");
   CHECK(fault({{}, {}, {{"evil\nname", "1", "--set"}}}) == "--set: evil?name is not a setting; see crema config explain");
 }
 
@@ -101,9 +102,8 @@ TEST_CASE("settings: environment variables that are not settings are ignored") {
 TEST_CASE("settings: a value out of bounds is reported with the bounds") {
   CHECK(fault({{}, {{"CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS", "0"}}, {}}) ==
         "CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS: payment.bulkhead.callTimeoutMs is \"0\", but must be a whole number, 1 … 60000 ms");
-  CHECK(fault({{}, {}, {{"node.partitions", "24", "--set"}}}) == "--set: node.partitions is \"24\", but must be a power of two, 1 … 1024");
-  CHECK_THAT(fault({{}, {}, {{"runtime.idleMs", "30s", "--set"}}}), Contains("is \"30s\", but must be a whole number"));
-  CHECK_THAT(fault({{}, {}, {{"runtime.idleMs", "99999999999999999999", "--set"}}}), Contains("must be a whole number"));
+  CHECK_THAT(fault({{}, {}, {{"runtime.askTimeoutMs", "30s", "--set"}}}), Contains("is \"30s\", but must be a whole number"));
+  CHECK_THAT(fault({{}, {}, {{"runtime.askTimeoutMs", "99999999999999999999", "--set"}}}), Contains("must be a whole number"));
   CHECK_THAT(fault({{}, {}, {{"log.access", "yes", "--set"}}}), Contains("must be true or false"));
   CHECK_THAT(fault({{}, {}, {{"notify.adapter", "pigeon", "--set"}}}), Contains("must be one of log, webhook"));
   CHECK_THAT(fault({{}, {}, {{"http.trustedProxies", "10.0.0.0/8,nonsense", "--set"}}}), Contains("must be a list of addresses"));
@@ -120,9 +120,10 @@ TEST_CASE("settings: a value out of bounds is reported with the bounds") {
 }
 
 TEST_CASE("settings: types in the file are not converted") {
-  CHECK_THAT(file_fault(R"({"runtime": {"idleMs": "30000"}})"), Contains("runtime.idleMs is \"30000\", but must be a whole number"));
-  CHECK_THAT(file_fault(R"({"runtime": {"idleMs": 1.5}})"), Contains("must be a whole number"));
-  CHECK_THAT(file_fault(R"({"runtime": {"idleMs": 99999999999999999999}})"), Contains("must be a whole number"));
+  CHECK_THAT(file_fault(R"({"runtime": {"askTimeoutMs": "30000"}})"),
+             Contains("runtime.askTimeoutMs is \"30000\", but must be a whole number"));
+  CHECK_THAT(file_fault(R"({"runtime": {"askTimeoutMs": 1.5}})"), Contains("must be a whole number"));
+  CHECK_THAT(file_fault(R"({"runtime": {"askTimeoutMs": 99999999999999999999}})"), Contains("must be a whole number"));
   CHECK_THAT(file_fault(R"({"log": {"access": 1}})"), Contains("must be true or false"));
   CHECK_THAT(file_fault(R"({"http": {"trustedProxies": "10.0.0.1"}})"), Contains("must be a list"));
   CHECK_THAT(file_fault(R"({"http": {"trustedProxies": [1]}})"), Contains("must contain only strings"));
@@ -221,11 +222,21 @@ TEST_CASE("settings: asking for one that is not declared, or as another type, is
 TEST_CASE("settings: explain names every setting with default, bounds, value and origin") {
   const auto v = load(sample_settings(), {{}, {}, {{"payment.bulkhead.callTimeoutMs", "610", "--set"}}});
   const auto text = explain_text(v);
-  for (const auto& d : v.declared().all()) CHECK_THAT(text, Contains("\n" + d.name + " = ") && Contains(d.meaning));
+  for (const auto& d : v.declared().all())
+    if (!d.constant) CHECK_THAT(text, Contains("\n" + d.name + " = ") && Contains(d.meaning));
   CHECK_THAT(text, Contains("payment.bulkhead.callTimeoutMs = 610 ms    (--set)"));
   CHECK_THAT(text, Contains("a whole number, 1 … 60000 ms; default 2000 ms; CREMA_PAYMENT__BULKHEAD__CALL_TIMEOUT_MS"));
   const auto json = explain_json(v);
-  CHECK(json.size() == v.declared().all().size());
+  CHECK(std::ssize(json) == std::ranges::count(v.declared().all(), false, &declaration::constant));
+}
+
+TEST_CASE("settings: only a test can change a constant, and explain lists it only then") {
+  sources from{{}, {}, {{"runtime.mailboxMax", "7", "--set"}}};
+  CHECK(fault(from) == "--set: runtime.mailboxMax is a constant (10000), not a setting; remove it");
+  CHECK(sample_settings().nearest("mailboxMax").empty());
+  CHECK_THAT(explain_text(load(sample_settings(), {})), !Contains("runtime.mailboxMax"));
+  from.environment.emplace_back("CREMA_VARY_CONSTANTS", "yes");
+  CHECK_THAT(explain_text(load(sample_settings(), from)), Contains("runtime.mailboxMax = 7"));
 }
 
 TEST_CASE("settings: OpenTelemetry's variables are weaker than file, environment and flags, and stronger than the default") {

@@ -50,7 +50,7 @@ TEST_CASE("registry: explain lists the essential settings first, and only once")
   const auto first_section = listed.find("\n["), second_section = listed.find("\n[", first_section + 1);
   CHECK(listed.find("\n[essential]\ndata.directory = ") == first_section);
   CHECK(listed.rfind("\ncluster.join = ") < second_section);
-  CHECK(listed.find("\n[node]\nnode.partitions = ") == second_section);
+  CHECK(listed.find("\n[data]\ndata.mapBytesMax = ") == second_section);
   CHECK_THROWS_AS(registry().mark_essential({"a.b"}), std::logic_error);
 }
 
@@ -82,7 +82,7 @@ TEST_CASE("registry: decimals and lists keep their bounds") {
 TEST_CASE("registry: name suggestions tolerate wrong case, typos and a missing section") {
   const auto r = sample_settings();
   CHECK(r.nearest("HTTP.LISTEN") == "http.listen");
-  CHECK(r.nearest("runtime.idelMs") == "runtime.idleMs");
+  CHECK(r.nearest("runtime.askTimeuotMs") == "runtime.askTimeoutMs");
   CHECK(r.nearest("maxQueued") == "tab.bulkhead.maxQueued");
   auto several = runtime_settings();
   add_system(several, sample_system(), "inn.");

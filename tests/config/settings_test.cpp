@@ -30,10 +30,7 @@ const std::vector<flag> company{{"notify.webhookUrl", "https://receiver.example"
 // A different valid value, close to the current one so that constraints between settings still hold.
 std::string another_value(const declaration& d, const setting& present) {
   if (const auto* b = std::get_if<bool>(&present)) return *b ? "false" : "true";
-  if (const auto* n = std::get_if<std::int64_t>(&present)) {
-    if (d.power_of_two) return std::to_string(*n * 2);
-    return std::to_string(*n < d.max ? *n + 1 : *n - 1);
-  }
+  if (const auto* n = std::get_if<std::int64_t>(&present)) return std::to_string(*n < d.max ? *n + 1 : *n - 1);
   if (d.type == kind::choice) return d.choices.at(1);
   for (const std::string text : {"blue", "team=5", "10.0.0.1", "localhost:81", "https://other.example", "postgresql://db/shop",
                                  "Asia/Seoul", "KRW", "DE", "smtp://mail", "cafe@example.com"})
@@ -56,7 +53,7 @@ registry written_back(const values& v) {
 TEST_CASE("settings: given one that is changed, when the members are filled, then its own has the value and no other one has changed") {
   auto all = sample_settings();
   for (const auto& changed : all.all()) {
-    sources from{{}, {}, company};
+    sources from{{}, {{"CREMA_VARY_CONSTANTS", "yes"}}, company};
     if (changed.name == "security.keysUrl") from.flags.push_back({"security.keysFile", "", "--set"});  // the keys come from one of them
     if (changed.name == "security.ownerLink") from.flags.push_back({"security.devices", "true", "--set"});
     from.flags.push_back({changed.name, another_value(changed, load(all, from).get(changed.name)), "--set"});

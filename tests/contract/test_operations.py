@@ -1,12 +1,13 @@
 """spec/http.md, "Operations": health through start and graceful stop, the actuator, contexts, the zombie drill."""
 
 import re
+import subprocess
 import threading
 
 import pytest
 import requests
 
-from crema import free_port, drink_of, nothing_under_way, order_body, place, run, total, wait_until
+from crema import BINARY, REPOSITORY, free_port, drink_of, nothing_under_way, order_body, place, run, total, wait_until
 
 
 @pytest.mark.one_process
@@ -137,13 +138,21 @@ def test_the_last_hour_of_figures(node):
     assert node.get("/actuator/history?last=0").status_code == 400
 
 
+def test_the_documented_limits_are_constants_with_those_values():
+    limits = re.findall(r"^\| `([\w.]+)` \| ([\d,]+) \|", (REPOSITORY / "docs/settings.md").read_text(), re.MULTILINE)
+    assert limits
+    for name, value in limits:
+        line = [BINARY, "config", "explain", "--set", f"{name.replace('SERVICE', 'kakaotalk')}=1"]
+        assert f"is a constant ({value.replace(',', '')})" in subprocess.run(line, env={}, capture_output=True, text=True).stderr
+
+
 def test_settings_are_shown_to_operators_and_no_secret_is(make_node):
-    node = make_node({"http.managementToken": "a-secret-of-the-house", "http.pageSizeDefault": 7})
+    node = make_node({"http.managementToken": "a-secret-of-the-house", "runtime.timersMax": 7})
     assert node.get("/actuator/settings").status_code == 401
     answer = node.get("/actuator/settings", headers=node.as_manager)
     assert answer.status_code == 200 and "a-secret-of-the-house" not in answer.text
     settings = {s["name"]: s for s in answer.json()}
-    assert settings["http.pageSizeDefault"]["value"] == 7 and settings["http.pageSizeDefault"]["origin"] != settings["http.pageSizeMax"]["origin"]
+    assert settings["runtime.timersMax"]["value"] == 7 and settings["runtime.timersMax"]["origin"] != settings["runtime.outboxMax"]["origin"]
     assert settings["http.managementToken"]["secret"] and set(settings["http.managementToken"]["value"]) == {"*"}
 
 

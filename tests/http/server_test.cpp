@@ -790,7 +790,7 @@ class remote_pages {
 
 }  // namespace
 
-TEST_CASE("server: given http.remoteQueryThreads queries that wait for other nodes, then one more waits for its turn, and is answered") {
+TEST_CASE("server: given remote_query_threads queries that wait for other nodes, then one more waits for its turn, and is answered") {
   remote_pages pages;
   running s;
   s.settings.threads = 1;

@@ -18,6 +18,7 @@ import time
 import requests
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+os.environ["CREMA_VARY_CONSTANTS"] = "yes"  # see config/README.md
 BINARY = pathlib.Path(os.environ.get("CREMA_BIN", REPOSITORY / "build" / "release" / "crema"))
 CAFE = BINARY.with_name("cafe")
 PROGRAMS = {"cafe": CAFE, **dict.fromkeys(("warehouse", "depot"), BINARY.with_name("warehouse"))}  # by system, if it is not in `crema`

@@ -20,5 +20,5 @@ export const currencyCodes = written.currencies?.split(" ") ?? [];
 /** Days and months follow the node's time zone, not the user's. */
 export const nodeTimeZone = written.timeZone || "UTC";
 
-/** The setting http.sseHeartbeatMs. */
+/** The constant http.sseHeartbeatMs. */
 export const heartbeatMs = Number(written.heartbeatMs || 15_000);

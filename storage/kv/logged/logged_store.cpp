@@ -32,9 +32,8 @@ struct snapshot_age {
     if (memory.flushed_bytes() > expiry) expire();
   }
   [[noreturn]] static void expire() {
-    throw storage_error(
-        storage_errc::expired,
-        "The snapshot for this read expired because of concurrent writes (data.snapshotBytesMax); try again, or request less data.");
+    throw storage_error(storage_errc::expired,
+                        "The snapshot for this read expired because of concurrent writes; try again, or request less data.");
   }
 
   const flusher& memory;

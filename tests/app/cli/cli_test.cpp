@@ -213,8 +213,8 @@ TEST_CASE("cli: every command line in the documentation uses existing commands a
 
 TEST_CASE("cli: serve passes on the system and its settings") {
   seen s;
-  CHECK(crema({"serve", "hotel", "--listen", "0.0.0.0:9000", "--data", "/tmp/x", "--set", "log.level=debug", "--set", "runtime.idleMs=100",
-               "--set", "security.insecure=true"},
+  CHECK(crema({"serve", "hotel", "--listen", "0.0.0.0:9000", "--data", "/tmp/x", "--set", "log.level=debug", "--set",
+               "runtime.askTimeoutMs=100", "--set", "security.insecure=true"},
               &s)
             .code == 0);
   REQUIRE(s.serve);
@@ -222,7 +222,7 @@ TEST_CASE("cli: serve passes on the system and its settings") {
   CHECK(s.serve->settings.get_text("http.listen") == "0.0.0.0:9000");
   CHECK(s.serve->settings.origin("http.listen") == "--listen");
   CHECK(s.serve->settings.get_text("data.directory") == "/tmp/x");
-  CHECK(s.serve->settings.get_int("runtime.idleMs") == 100);
+  CHECK(s.serve->settings.get_int("runtime.askTimeoutMs") == 100);
 
   s = {};
   CHECK(crema({"serve", "--set", "log.level=debug", "hotel"}, &s).code == 0);
@@ -234,9 +234,9 @@ TEST_CASE("cli: serve passes on the system and its settings") {
 
 TEST_CASE("cli: an invalid setting gives a one-line error, and nothing starts") {
   seen s;
-  const auto r = crema({"serve", "--set", "runtime.idelMs=1"}, &s);
+  const auto r = crema({"serve", "--set", "runtime.askTimeuotMs=1"}, &s);
   CHECK(r.code == 2);
-  CHECK(r.err == "crema: --set: runtime.idelMs is not a setting; the nearest is runtime.idleMs\n");
+  CHECK(r.err == "crema: --set: runtime.askTimeuotMs is not a setting; the nearest is runtime.askTimeoutMs\n");
   CHECK_FALSE(s.serve);
   CHECK(crema({"serve", "--set", "log.level"}).err == "crema: --set log.level: must be NAME=VALUE\n");
   CHECK_THAT(crema({"serve", "--config", "/nonexistent.json"}).err, Contains("/nonexistent.json: cannot be read"));
@@ -279,7 +279,7 @@ TEST_CASE("cli: verify and restore pass on their options and return the exit cod
 }
 
 TEST_CASE("cli: config explain prints values with their origin") {
-  CHECK_THAT(crema({"config", "explain", "--set", "runtime.idleMs=100"}).out, Contains("runtime.idleMs = 100 ms    (--set)"));
+  CHECK_THAT(crema({"config", "explain", "--set", "runtime.askTimeoutMs=100"}).out, Contains("runtime.askTimeoutMs = 100 ms    (--set)"));
   CHECK(nlohmann::json::parse(crema({"config", "explain", "--json"}).out).size() > 50);
   CHECK_THAT(crema({"version"}).out, Contains("crema "));
 }
