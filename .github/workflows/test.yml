@@ -34,3 +34,13 @@ jobs:
           ./test.sh --soak
           cmake build/asan -DCREMA_FUZZ_SECONDS=240
           ctest --test-dir build/asan --output-on-failure --no-tests=error -R '^fuzz: ' -j 2
+
+  lint: # clang-format, clang-tidy and the layering
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD"
+      - run: tools/install-deps.sh all && tools/build.sh release check
