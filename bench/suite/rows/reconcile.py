@@ -81,13 +81,13 @@ def compare(own, movements):
     return time.monotonic() - began, (max(memory) - memory[0]) / 1e6, times_ms
 
 
-def day_of(bench, movements):
-    with shop(bench, crema.CAFE) as (own, provider):
+def day_of(bench, movements, binary=crema.CAFE):
+    with shop(bench, binary) as (own, provider):
         for sold in range(0, movements, BATCH):
             sell(own, provider, min(BATCH, movements - sold))
         provider.faults()  # the orders during the comparison stay unpaid
         seconds, more_mb, times_ms = compare(own, movements)
-    name = f"{movements:,} movements"
+    name = f"{movements:,} movements" + ("" if binary == crema.CAFE else ", before")
     return [
         Metric(f"{name}: more memory", "MB", [more_mb], at_most(200)),
         Metric(f"{name}: the slowest order meanwhile", "ms", [max(times_ms)], at_most(1000)),
@@ -108,4 +108,5 @@ def measure(bench):
         Metric("paid orders", "/s", [now for *_, (now, _) in rounds]),
         *day_of(bench, bench.scaled(MOVEMENTS // 2)),
         *day_of(bench, bench.scaled(MOVEMENTS)),
+        *(day_of(bench, bench.scaled(MOVEMENTS), bench.before) if bench.before else []),
     ])
