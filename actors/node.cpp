@@ -680,7 +680,7 @@ void node::remove_dead_letter(std::uint64_t id, const storage::dead_letter& lett
   r->at = given_.time->wall();
   r->subject = letter.message.to;
   // As in the dispatcher's records, a call or a sweep belongs to no partition. A call keeps its original id.
-  const bool is_call = letter.message.ref.where.partition == storage::call_partition;
+  const bool is_call = letter.message.ref.is_call();
   r->partition = is_call || letter.message.sweep_cursor ? 0 : letter.message.ref.where.partition;
   copy_origin(*r, letter.message);
   r->principal = principal(principal_kind::node_operator);  // the message keeps its own

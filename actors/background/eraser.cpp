@@ -219,7 +219,7 @@ std::optional<std::string> eraser::clear_obstacles(const storage::redaction& pla
   std::optional<std::string> obstacle;
   for (const auto& p : plan.pending) {
     if (p.is_timer && !p.is_renamed) continue;
-    if (p.is_notification)
+    if (p.has_forgotten_recipient)
       send_to(shared_.directory.calls(p.ref.where.context).get(), resolve_call{p.ref.id, std::nullopt, [](const auto&) {}});
     obstacle = std::string(p.is_timer ? "A timer" : "A message") + " with the person's data is pending for '" +
                shared_.system.contexts[p.ref.where.context].name + with_program_name("'; see: crema outbox");

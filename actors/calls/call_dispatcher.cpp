@@ -38,13 +38,10 @@ constexpr std::uint32_t tries_before_unknown = 5;  // so that one failed attempt
 constexpr milliseconds setting_check_interval{1000};
 
 struct lane_open {};
-struct notified {
+template <class Report>
+struct request_ended {
   storage::outbox_ref ref;
-  delivery_report report;
-};
-struct exchanged {
-  storage::outbox_ref ref;
-  exchange_report report;
+  Report report;
 };
 struct read_further {};
 struct try_again {
@@ -116,16 +113,8 @@ class call_dispatcher : public base_actor {
                     inbox_.barrier_passed(shared_.journal.durable() - 1);
                     dispatch();
                   },
-                  [this](const notified& m) {
-                    on_report(finish_request(m.ref), m.report);
-                    dispatch();
-                  },
-                  [this](const exchanged& m) {
-                    on_report(finish_request(m.ref), m.report);
-                    dispatch();
-                    if (!is_saturated()) admission_.on_idle();
-                  },
-                  [this](read_further) { dispatch(); },
+                  [this](const request_ended<delivery_report>& m) { finish_request(m); },
+                  [this](const request_ended<exchange_report>& m) { finish_request(m); },
                   [this](try_again m) {
                     if (wakes_at_ms_ == m.due_ms) wakes_at_ms_.reset();
                     dispatch();
@@ -140,6 +129,7 @@ class call_dispatcher : public base_actor {
                     forget(m.ref);
                     dispatch();
                   },
+                  [this](read_further) { dispatch(); },
                   [this](on_disk_now) {
                     waits_for_disk_ = false;
                     dispatch();
@@ -332,13 +322,21 @@ class call_dispatcher : public base_actor {
     return in_flight_.emplace(ref, std::move(c)).first->second;
   }
 
-  call_attempt finish_request(const storage::outbox_ref& ref) {
-    const auto at = in_flight_.find(ref);
+  template <class Report>
+  std::function<void(Report)> completion_of(const call_attempt& sent) const {
+    return [to = reply_to_, ref = sent.state->ref](Report r) { to->tell(request_ended<Report>{ref, std::move(r)}); };
+  }
+
+  template <class Report>
+  void finish_request(const request_ended<Report>& ended) {
+    const auto at = in_flight_.find(ended.ref);
     assert_that(at != in_flight_.end(), "a request finishes once");
     auto c = std::move(at->second);
     in_flight_.erase(at);
     if (c.is_retry) --retries_in_flight_;
-    return c;
+    on_report(c, ended.report);
+    dispatch();
+    if (context_.service && !is_saturated()) admission_.on_idle();
   }
 
   void record_span(const call_attempt& c, std::string_view kind, bool failed, std::string_view note,
@@ -370,13 +368,10 @@ class call_dispatcher : public base_actor {
     name.append(shared_.system.name).append("-");
     name.append(m.first_history != 0 ? to_hex(storage::number_key(m.first_history)) : histories_.of(id.sequence)).append("-");
     name.append_number(id.sequence).append("-").append_number(id.index).flush();
-    shared_.sink->deliver({*m.payload.as<notification>(), std::move(external_id), sent.span},
-                          [to = reply_to_, ref = sent.state->ref](delivery_report r) {
-                            to->tell(notified{ref, std::move(r)});
-                          });
+    shared_.sink->deliver({*m.payload.as<notification>(), std::move(external_id), sent.span}, completion_of<delivery_report>(sent));
   }
 
-  void on_report(call_attempt c, const delivery_report& report) {
+  void on_report(call_attempt& c, const delivery_report& report) {
     record_span(c, "notify", report.is != verdict_kind::succeeded, report.reason, report.http);
     conclude(c, {report.is, {}, report.reason}, report.retry_after);
   }
@@ -449,9 +444,7 @@ class call_dispatcher : public base_actor {
     if (c.state->ref.id.sequence >= status_.service.untried_from) status_.service.untried_from = c.state->ref.id.sequence + 1;
     const auto& sent = start_request(std::move(c));
     shared_.transport->send(context_, sent.lookup ? *sent.lookup : sent.message->call->request, may_repeat, sent.span, limit,
-                            [to = reply_to_, ref = sent.state->ref](exchange_report r) {
-                              to->tell(exchanged{ref, std::move(r)});
-                            });
+                            completion_of<exchange_report>(sent));
     return true;
   }
 
@@ -537,7 +530,7 @@ class call_dispatcher : public base_actor {
     }
   }
 
-  void on_report(call_attempt c, const exchange_report& report) {
+  void on_report(call_attempt& c, const exchange_report& report) {
     auto v = verdict_of(c, report);
     const auto& call = declared(c);
     const bool has_answered = v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::follow;

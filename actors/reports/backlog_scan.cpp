@@ -35,7 +35,7 @@ void backlog_scan::messages(backlog of, const message_visitor& visit) const {
   const auto at = now_.open(storage::table::outbox);
   for (bool there = at->seek({}); there;) {
     const auto ref = storage::parse_outbox_key(at->key(), shared_.types);
-    const bool has_calls = ref.where.partition == storage::call_partition && shared_.system.contexts[ref.where.context].service;
+    const bool has_calls = ref.is_call() && shared_.system.contexts[ref.where.context].service;
     bool wants_lane = filter_.context.value_or(ref.where.context) == ref.where.context && (of != backlog::calls || has_calls);
     if (wants_lane && !is_hold(ref) && matches_id(ref.id)) {
       auto m = decode_waiting(at->value(), shared_.types);

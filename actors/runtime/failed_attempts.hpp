@@ -13,8 +13,8 @@
 
 namespace crema::actors {
 
-/// The last failure of each unconsumed durable message and notification. Used only for management reports. Undos are in pending_undos. One
-/// per node; thread-safe.
+/// The last failure of each unconsumed durable message. Used only for management reports. Undos are in pending_undos.
+/// One per node; thread-safe.
 class failed_attempts {
  public:
   struct entry {

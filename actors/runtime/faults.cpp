@@ -85,9 +85,8 @@ result<fault_target> parse_child(std::string_view text, const context_declaratio
                                  const system_declaration& system, std::uint16_t partitions) {
   if (c.service && name == "requests") return fault_target{target_kind::requests, c.index};
   if (c.service && name == "responses") return fault_target{target_kind::responses, c.index};
-  const auto owned = [&](const auto& d) { return d.context == c.index; };
-  const bool views = std::any_of(system.views.begin(), system.views.end(), owned);
-  const bool calls = c.service || std::any_of(system.notifications.begin(), system.notifications.end(), owned);
+  const bool views = std::ranges::count(system.views, c.index, &view_declaration::context) > 0;
+  const bool calls = system.sends_calls(c);
   const bool sweeps = std::ranges::count(system.sweeps, c.index, &sweep_declaration::receiver) > 0;
   constexpr std::string_view prefix = "partition-";
   bool there = name == "supervisor" || (name == "bulkhead" && !c.service) || (name == "projector" && views) || (name == "calls" && calls) ||

@@ -196,7 +196,7 @@ void message_dispatcher::dispatch(const storage::stored_message& m) {
   if (storage::destination_shard(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), relay_wakeup{});
   if (m.sweep_cursor) return send_to(shared_.directory.sweeper(m.to.context).get(), sweeper_wakeup{});
   if (m.compensating && m.due_ms <= 0) count_compensation(m.ref, m.to, m.payload);  // a timer is under way once it is due
-  if (m.due_ms <= 0 && m.ref.where.partition != storage::call_partition) return deliver(delivery_of(m));
+  if (m.due_ms <= 0 && !m.ref.is_call()) return deliver(delivery_of(m));
   const auto& receiver = m.due_ms > 0 ? shared_.directory.timers : shared_.directory.calls(m.to.context);
   send_to(receiver.get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
 }
@@ -265,7 +265,7 @@ void message_dispatcher::acknowledge(delivery& d) noexcept {
 
 bool message_dispatcher::drop(const waiting_change::entry& e, timestamp at, std::optional<fence> guard) {
   const auto& m = *e.message;
-  const bool has_name = !m.timer_name.empty(), is_call = m.ref.where.partition == storage::call_partition;
+  const bool has_name = !m.timer_name.empty(), is_call = m.ref.is_call();
   if (has_name && timer_names_.classify(m.ref) != named_timers::verdict::handle) {
     e.done(rejection::conflict("Its aggregate is replacing or cancelling this timer."));
     return false;

@@ -93,12 +93,12 @@ class message_dispatcher {
   void hand_over(delivery_ptr d);
   /// Sends a durable message, whose record was appended, to the actor that handles it.
   void dispatch(const storage::stored_message& m);
-  /// The same for all messages of a record. Notifications go first: the other messages may cause notifications to the same person, which
+  /// The same for all messages of a record. Calls go first: the other messages may cause calls to the same receiver, which
   /// must reach the call dispatcher later.
   void dispatch_all(const storage::journal_record& r) {
-    for (const bool notifications : {true, false})
+    for (const bool calls : {true, false})
       for (const auto& m : r.messages)
-        if ((m.ref.where.partition == storage::call_partition) == notifications) dispatch(m);
+        if (m.ref.is_call() == calls) dispatch(m);
   }
   /// Reverts a step that will not be confirmed.
   void undo(const storage::outbox_ref& ref, const storage::hold& step);

@@ -92,8 +92,7 @@ class context_supervisor : public supervisor {
       if (owned(v) && storage::follows_all_shards(v, here))
         add(role::global_projector, static_cast<std::uint16_t>(first_global_view_partition + v.index), "projector-" + v.name,
             &slots.global_projector(v.index));
-    if (context_.service || std::ranges::any_of(shared_.system.notifications, owned))
-      add(role::calls, storage::call_partition, "calls", &slots.calls(own));
+    if (shared_.system.sends_calls(context_)) add(role::calls, storage::call_partition, "calls", &slots.calls(own));
     if (std::ranges::count(shared_.system.sweeps, own, &sweep_declaration::receiver) > 0)
       add(role::sweeper, storage::sweep_partition, "sweeper", &slots.sweeper(own));
     const auto shards = shared_.locations.shards_of(context_);

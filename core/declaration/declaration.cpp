@@ -240,6 +240,10 @@ const context_declaration& system_declaration::service_for(const call_request& r
   return *found;
 }
 
+bool system_declaration::sends_calls(const context_declaration& context) const noexcept {
+  return context.service || std::ranges::count(notifications, context.index, &notification_declaration::context) > 0;
+}
+
 std::vector<const record_type*> system_declaration::all_types() const {
   std::vector<const record_type*> types{&type_of<notification>()};
   for (const auto& c : contexts) {

@@ -442,6 +442,8 @@ class system_declaration {
   const context_declaration* recorder_of(const record_type& event) const noexcept;
   /// The external service that a decision calls. Throws std::logic_error where none declares the call, or several do and it names none.
   const context_declaration& service_for(const call_request& request) const;
+  /// Whether the context sends calls: it is an external service, or it owns notifications.
+  bool sends_calls(const context_declaration& context) const noexcept;
   /// The first sweep that sends this command to this context, or nullptr.
   const sweep_declaration* sweep_of(const context_declaration& receiver, const record_type& command) const noexcept;
   /// Commands, events, states, rows, calls and removed types by their stored names, and the ids of the contexts.

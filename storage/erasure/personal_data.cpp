@@ -137,7 +137,7 @@ void personal_data::follow(const journal_record& r) {
       });
   }
   for_each_message(r, [&](const stored_message& m) {
-    if (m.ref.where.partition != call_partition && follow(m.payload, m.to, is_affected(r, m))) reach(m.to);
+    if (!m.ref.is_call() && follow(m.payload, m.to, is_affected(r, m))) reach(m.to);
   });
 }
 
@@ -166,10 +166,9 @@ bool personal_data::is_own(const journal_record& r) const {
          (r.subject.id == 0 && r.dead_lettered && dated_.contains({system_.contexts[r.subject.context].id, 0, r.at.ms}));
 }
 
-// The receiver of a call or a notification is no aggregate, although it has its sender's number.
+// The receiver of a call is no aggregate, although it has its sender's number.
 bool personal_data::is_own(const journal_record& r, const stored_message& m) const {
-  return is_own(r) || is_own(m.from) || (m.ref.where.partition != call_partition && is_own(m.to)) ||
-         (r.arrived_from && is_own(m.correlation));
+  return is_own(r) || is_own(m.from) || (!m.ref.is_call() && is_own(m.to)) || (r.arrived_from && is_own(m.correlation));
 }
 
 bool personal_data::is_only_theirs(const address& a) const {
@@ -196,7 +195,7 @@ bool personal_data::is_reached(const address& a) const {
 bool personal_data::is_affected(const journal_record& r) const { return is_reached(r.subject) || is_reached(r.correlation) || is_own(r); }
 
 bool personal_data::is_affected(const journal_record& r, const stored_message& m) const {
-  return is_affected(r) || is_reached(m.from) || is_reached(m.correlation) || (m.ref.where.partition != call_partition && is_reached(m.to));
+  return is_affected(r) || is_reached(m.from) || is_reached(m.correlation) || (!m.ref.is_call() && is_reached(m.to));
 }
 
 bool personal_data::covers(std::string_view text, aggregate_number holder) const {

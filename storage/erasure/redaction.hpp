@@ -15,7 +15,7 @@ struct redaction {
   /// A pending message, hold or timer that the commit changes.
   struct pending_entry {
     outbox_ref ref;
-    bool is_timer = false, is_notification = false;
+    bool is_timer = false, has_forgotten_recipient = false;
     bool is_renamed = false;  ///< its key or name changes, and with the key the partition that must handle it
   };
 

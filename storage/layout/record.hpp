@@ -74,6 +74,7 @@ struct record_ref {
 struct outbox_ref {
   lane where;
   message_id id;
+  bool is_call() const noexcept { return where.partition == call_partition; }
   friend auto operator<=>(const outbox_ref&, const outbox_ref&) = default;
   friend std::size_t hash_value(const outbox_ref& r) noexcept { return r.id.sequence ^ std::uint64_t{r.id.index} << 48U; }
 };
@@ -86,7 +87,7 @@ struct stored_call {
   friend bool operator==(const stored_call&, const stored_call&) = default;
 };
 
-/// A command, call or notification that must arrive. A call goes `to` its service's context under the number of its sender.
+/// A command or call that must arrive. A call goes `to` its service's context under the number of its sender.
 struct stored_message {
   outbox_ref ref;  ///< set when the record is appended
   address to;

@@ -266,7 +266,7 @@ class shard_reader {
 
   causal_step follow(const stored_message& m, timestamp sent) {
     causal_step step;
-    step.cause = m.call ? step_cause::call : m.ref.where.partition == call_partition ? step_cause::notification : step_cause::message;
+    step.cause = m.call ? step_cause::call : m.ref.is_call() ? step_cause::notification : step_cause::message;
     step.subject = m.to;
     if (step.cause != step_cause::notification) step.message = m.payload.type().name;
     step.queued = sent;

@@ -16,17 +16,13 @@ namespace {
 
 constexpr std::string_view schema_key = "schema", digest_key = "digest";  // FROZEN
 
-bool notifies(const system_declaration& system, const context_declaration& c) {
-  return std::ranges::count(system.notifications, c.index, &notification_declaration::context) > 0;
-}
-
 // Whether an actor would take this from the lane.
 bool is_deliverable(const system_declaration& system, lane where, const value& payload, bool is_sweep) {
   const auto& receiver = system.contexts[where.context];
   if (payload.as<verdict>() != nullptr) return !destination_shard(where) || system.receives_cross_shard(receiver);
   if (is_sweep) return system.sweep_of(receiver, payload.type()) != nullptr;
   if (receiver.service) return receiver.service->call_of(payload.type()) != nullptr;
-  if (payload.as<notification>() != nullptr) return notifies(system, receiver);
+  if (payload.as<notification>() != nullptr) return system.sends_calls(receiver);
   return receiver.handler_of(payload.type()) != nullptr && (!destination_shard(where) || system.receives_cross_shard(receiver));
 }
 
@@ -73,7 +69,7 @@ std::uint64_t declaration_digest(const system_declaration& system) {
     if (c.service)
       for (const auto& call : c.service->calls) facts.insert(c.stored_name + " is called with " + std::string(call.type->stored_name));
     if (c.version != 1) facts.insert(c.stored_name + " has version " + std::to_string(c.version));
-    if (notifies(system, c)) facts.insert(c.stored_name + " notifies");
+    if (!c.service && system.sends_calls(c)) facts.insert(c.stored_name + " notifies");
     if (system.receives_cross_shard(c)) facts.insert(c.stored_name + " is told from other shards");
   }
   for (const auto& p : system.policies) facts.insert(std::string(p.event->stored_name) + " tells " + std::string(p.command->stored_name));

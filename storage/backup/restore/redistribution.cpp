@@ -24,8 +24,6 @@ namespace {
 // Of arrivals, a relay, a call dispatcher, a sweeper or a schedule: no aggregate's.
 bool has_no_subject(const journal_record& r) noexcept { return r.subject.id == 0 && r.subject.key.empty(); }
 
-bool is_notification(const outbox_ref& r) noexcept { return r.where.partition == call_partition; }
-
 // A timer or call. These return to their sender, which therefore needs a shard even if it has no event.
 const stored_message* returning_in(const journal_record& r) noexcept {
   const auto at =
@@ -124,7 +122,7 @@ class joined_shards {
     now(r.previous);
     now(r.causation);
     for (auto& c : r.consumed) {
-      if (!is_notification(c)) c.where.partition = c.id.index == 0 ? find(from, c.id.sequence).partition : r.partition;
+      if (!c.is_call()) c.where.partition = c.id.index == 0 ? find(from, c.id.sequence).partition : r.partition;
       now(c.id.sequence);
     }
     for (auto& cause : r.causes) cause = {0, find(cause.shard, cause.sequence).now};
@@ -297,7 +295,7 @@ class divided_shards {
     r.partition = notes_[r.sequence].partition;
     if (!is_here(r.causation)) r.causation = 0;
     for (auto& c : r.consumed)
-      if (!is_notification(c)) c.where.partition = c.id.index == 0 ? notes_[c.id.sequence].partition : r.partition;
+      if (!c.is_call()) c.where.partition = c.id.index == 0 ? notes_[c.id.sequence].partition : r.partition;
     for (auto& c : r.confirmed) c.where.partition = notes_[c.id.sequence].partition;
     std::erase_if(r.consumed, [&](const outbox_ref& c) {
       if (c.id.index == 0 || !is_elsewhere(home_of(c.id))) return false;
@@ -470,8 +468,7 @@ class divided_shards {
 
   // Of its receiver.
   shard_id placement_hash(const stored_message& m, shard_id sender) const {
-    if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || is_notification(m.ref) || m.payload.as<verdict>() != nullptr)
-      return sender;
+    if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || m.ref.is_call() || m.payload.as<verdict>() != nullptr) return sender;
     if (const auto known = family_home(m.to)) return *known;
     return system_.contexts[m.to.context].shard_for(m.to.id, m.payload, shards_).value_or(beside(m.to, sender));
   }
@@ -531,7 +528,7 @@ class divided_shards {
     const auto receives = [&](const stored_message& m) -> std::optional<shard_id> {
       if (std::ranges::find(r.consumed, m.ref) != r.consumed.end()) return std::nullopt;  // another record has it
       if (const auto heard = consumed_in_.find(m.ref.id); heard != consumed_in_.end()) return heard->second;
-      const bool is_result = m.is_external_fact && !r.consumed.empty() && is_notification(r.consumed.front());
+      const bool is_result = m.is_external_fact && !r.consumed.empty() && r.consumed.front().is_call();
       return is_result ? home_of(r.consumed.front().id) : placement_hash(m, known_home(m.from).value_or(0));
     };
     for (shard_id shard = 0; shard < shards_; ++shard) {

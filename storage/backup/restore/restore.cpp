@@ -141,7 +141,7 @@ void check_source(const data_source& from, const system_declaration& system) {
 bool keep_notification_ids(journal_record& r, const history_list& histories) {
   bool changed = false;
   const auto keep = [&](stored_message& m) {
-    if (m.ref.where.partition != call_partition || m.first_history != 0) return;
+    if (!m.ref.is_call() || m.first_history != 0) return;
     m.first_id = m.external_id();
     m.first_history = std::stoull(histories.of(m.first_id.sequence), nullptr, 16);
     changed = true;

@@ -91,9 +91,7 @@ std::optional<std::chrono::milliseconds> until_next_try(const std::vector<testin
     for (bool there = at->seek({}); there; there = at->next()) {
       const auto ref = storage::parse_outbox_key(at->key(), s.types);
       const auto& receiver = s.contexts[ref.where.context];
-      if (ref.where.partition != storage::call_partition ||
-          std::cmp_not_equal(receiver.waiting_for_receivers.load(), receiver.outbox.load()))
-        return std::nullopt;
+      if (!ref.is_call() || std::cmp_not_equal(receiver.waiting_for_receivers.load(), receiver.outbox.load())) return std::nullopt;
       if (const auto failed = s.failed.find(ref)) {
         const std::chrono::milliseconds left(failed->next_attempt_ms - s.time.steady_ms());
         first = std::min(left, first.value_or(left));
