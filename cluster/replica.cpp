@@ -7,6 +7,7 @@
 #include "core/base/process/assertion.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/history.hpp"
@@ -322,8 +323,8 @@ std::uint64_t replica::adopt_copy(const fs::path& copy, const storage::state_pos
 
 // The new state has a new stream. So after a crash at any point, one of the two states is complete, with its entries.
 void replica::replace_state(const fs::path& copy, const storage::state_position& place) {
-  if (const auto mark = parts_.directory / storage::purged_file_name; fs::exists(mark)) {  // the sender may not have purged its pages yet
-    storage::remove_file(mark);
+  if (storage::purged_marker.exists(parts_.directory)) {  // the sender may not have purged its pages yet
+    storage::purged_marker.remove(parts_.directory);
     storage::sync_path(parts_.directory);
   }
   storage::rename_durably(copy / storage::data_file_name, parts_.directory / storage::data_file_name);

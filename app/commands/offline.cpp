@@ -30,6 +30,7 @@
 #include "storage/erasure/restored_erasures.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/maintenance/log_loss.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
@@ -146,7 +147,7 @@ void add_formats_of_source(system_declaration& system, module_list modules, cons
   for (const auto& m : modules) m->add_formats(system);
 }
 
-bool lacks_replica(const std::filesystem::path& shard) { return std::filesystem::exists(shard / storage::no_replica_file_name); }
+bool lacks_replica(const std::filesystem::path& shard) { return storage::no_replica_marker.exists(shard); }
 
 // One shard may be verified by itself. What cannot be read is left to the report.
 void check_place(const storage::shard_set& all, std::size_t shard, const storage::store& data) try {

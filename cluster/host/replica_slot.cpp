@@ -1,22 +1,19 @@
 #include "cluster/host/replica_slot.hpp"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
 #include "core/base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
-#include "storage/kv/logged/purge_mark.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
 
 namespace crema::cluster {
 
 namespace {
-
-constexpr auto damage_file_name = "damaged";
 
 std::string first_changes_for(std::size_t voters) { return voters > 1 ? put_first_voters(voters) : std::string(); }
 
@@ -28,8 +25,8 @@ replica_slot::replica_slot(const host_settings& settings, replica_dependencies p
   parts_.storage = storage::with_node_log(std::move(parts_.storage), parts_.directory);
   readers_.state.follow([this]() -> storage::store& { return replica_->state(); });
   std::filesystem::remove_all(parts_.directory / "moved");  // where renew() did not get to its end
-  std::ifstream(parts_.directory / storage::no_replica_file_name) >> noted_cluster_;
-  *parts_.is_damaged = has_damage_file_ = std::filesystem::exists(parts_.directory / damage_file_name);
+  noted_cluster_ = storage::no_replica_marker.read(parts_.directory).value_or(0);
+  *parts_.is_damaged = has_damage_file_ = storage::damaged_marker.exists(parts_.directory);
   try {
     replica_ = std::make_unique<replica>(parts_);
   } catch (const storage::storage_error& e) {
@@ -82,7 +79,8 @@ void replica_slot::prepare_to_keep(const std::filesystem::path& kept) const {
   std::filesystem::remove_all(kept);
   storage::make_private_directories(kept);
   storage::write_contents(kept, storage::read_contents(parts_.directory).value_or(storage::directory_contents{}));
-  storage::write_purge_mark(kept, storage::read_purge_mark(parts_.directory));  // so only a later erasure deletes it
+  if (const auto purged = storage::purged_marker.read(parts_.directory))
+    storage::purged_marker.write(kept, *purged);  // so only a later erasure deletes it
 }
 
 // No reader sees the state before it has caught up again.
@@ -141,8 +139,7 @@ void replica_slot::track_damage(bool has_intact_leader) try {
   const bool is_damaged = replica_->is_damaged();
   is_bypassed_ = is_damaged && has_intact_leader;
   if (std::exchange(has_damage_file_, is_damaged) == is_damaged) return;
-  const auto file = parts_.directory / damage_file_name;
-  is_damaged ? storage::replace_file(file, {}) : storage::remove_file(file);
+  is_damaged ? storage::damaged_marker.write(parts_.directory) : storage::damaged_marker.remove(parts_.directory);
 } catch (const storage::storage_error& e) {
   telemetry::log(telemetry::level::warn, "cannot store whether a replica is damaged", {{"reason", e.what()}});
 }
@@ -189,7 +186,7 @@ bool replica_slot::apply_metadata(shard_metadata leader_metadata, instant now) {
 // caught up with both.
 void replica_slot::update_readers() {
   if (noted_cluster_ != 0 && replica_->cluster() != 0) {
-    storage::remove_file(parts_.directory / storage::no_replica_file_name);
+    storage::no_replica_marker.remove(parts_.directory);
     noted_cluster_ = 0;
   }
   const bool votes = has(replica_->who().voters, replica_->id());
@@ -212,7 +209,7 @@ void replica_slot::hide_replica() {
 // Without this marker, nodes that start with no data of the shard could mistake it for a new one, and bootstrap it again.
 void replica_slot::mark_no_replica() {
   noted_cluster_ = cluster_id() != 0 || !leader_metadata_ ? cluster_id() : leader_metadata_->cluster;
-  storage::replace_file(parts_.directory / storage::no_replica_file_name, std::to_string(noted_cluster_) + "\n");
+  storage::no_replica_marker.write(parts_.directory, noted_cluster_);
   hide_replica();
 }
 

@@ -6,6 +6,7 @@
 #include "cluster/member/sharded_member.hpp"
 #include "core/base/process/process.hpp"
 #include "core/declaration/microservices.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {
@@ -71,7 +72,8 @@ shard_id stored_shard_count(const std::filesystem::path& directory, storage::nod
   bool is_used = false;
   for (shard_id shard = 0; shard < std::max<shard_id>(found, 1); ++shard) {
     const auto of_shard = found == 0 ? directory : directory / storage::name_of_shard(shard);
-    for (const auto* const sign : {storage::no_replica_file_name, "removed", "differing"}) is_used = is_used || fs::exists(of_shard / sign);
+    const bool has_old_replica = fs::exists(of_shard / "removed") || fs::exists(of_shard / "differing");
+    is_used = is_used || has_old_replica || storage::no_replica_marker.exists(of_shard);
     if (!fs::exists(of_shard / storage::data_file_name)) continue;
     auto data = read_replica(replica_dependencies_of(of_shard, store));
     if (!data) data = storage::open_node_store(of_shard, store);

@@ -11,7 +11,7 @@
 #include "storage/backup/for_each_key.hpp"
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/kv/directory/data_directory.hpp"
-#include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/tables/format.hpp"
@@ -24,13 +24,6 @@ namespace {
 constexpr std::uint64_t merged_bytes_max = 4U << 20U;
 // The key of the last batch that was sent from this directory. After a restart, no commit in the buffer may overlap with it.
 constexpr auto last_batch_file_name = "last-batch";
-// Where the backup ended when this node found it foreign. Otherwise a copy of the data would take it over once it had more commits.
-constexpr auto diverged_tip_file_name = "foreign-backup";
-
-std::optional<std::uint64_t> read_diverged_tip(const std::filesystem::path& directory) {
-  std::uint64_t index = 0;
-  return std::ifstream(directory / diverged_tip_file_name) >> index ? std::optional(index) : std::nullopt;
-}
 
 // The clock may have been set back.
 bool are_apart(std::uint64_t a_ms, std::uint64_t b_ms, std::chrono::milliseconds interval) {
@@ -105,7 +98,7 @@ bool backup_writer::is_diverged(const backup_catalog& stored) const {
   if (tips.empty()) return false;
   const auto& last = tips.front();
   if (own_digest(last.end) && last.digest != 0) return contradicts_buffer(stored, last);
-  return last.end > parts_.commits.held().end || read_diverged_tip(parts_.directory);
+  return last.end > parts_.commits.held().end || foreign_backup_marker.read(parts_.directory);
 }
 
 std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& stored) const {
@@ -146,7 +139,7 @@ bool backup_writer::is_check_due(std::uint64_t now_ms) const {
 // It lists only what follows the previous check. expire() checks the whole chain.
 void backup_writer::check_store(std::uint64_t now_ms) {
   const auto start = parts_.commits.held().start;
-  const auto from = std::min(checked_start_.value_or(start), read_diverged_tip(parts_.directory).value_or(start));
+  const auto from = std::min(checked_start_.value_or(start), foreign_backup_marker.read(parts_.directory).value_or(start));
   const backup_catalog stored(list_to_end(parts_.objects, folder_, folder_ + std::string(batches_folder) + to_hex(number_key(from))),
                               folder_);
   if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);
@@ -154,9 +147,10 @@ void backup_writer::check_store(std::uint64_t now_ms) {
   diverged_tip_ = is_diverged(stored) ? std::optional(stored.tips().front().end) : std::nullopt;
   if (!chain().tip) {
     if (const auto tip = find_own_tip(stored); diverged_tip_ && !tip) {
-      replace_file(parts_.directory / diverged_tip_file_name, std::to_string(*diverged_tip_));
+      // Otherwise a copy of the data would take the backup over once it had more commits.
+      foreign_backup_marker.write(parts_.directory, *diverged_tip_);
     } else {
-      remove_file(parts_.directory / diverged_tip_file_name);
+      foreign_backup_marker.remove(parts_.directory);
       send_ancestors(now_ms);
       const std::lock_guard lock(mutex_);
       chain_.tip = tip;

@@ -1,6 +1,7 @@
 #include "storage/maintenance/shard_set.hpp"
 
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
@@ -16,7 +17,7 @@ constexpr const char* copy_again = "; copy all of it again, or use a backup";
 shard_set::shard_set(const std::filesystem::path& directory) {
   for (const auto count = shards_in(directory); directories_.size() < count;) {
     const auto& shard = directories_.emplace_back(directory / name_of_shard(directories_.size()));
-    if (!std::filesystem::exists(shard / data_file_name) && !std::filesystem::exists(shard / no_replica_file_name))
+    if (!std::filesystem::exists(shard / data_file_name) && !no_replica_marker.exists(shard))
       throw_format_error(directory.string() + " is not complete: " + shard.filename().string() + " is missing" + copy_again);
   }
   has_shard_directories_ = !directories_.empty();

@@ -9,7 +9,7 @@
 
 #include "app/testkit/disk/scratch_disk.hpp"
 #include "storage/erasure/restored_erasures.hpp"
-#include "storage/kv/logged/purge_mark.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/node_store.hpp"
@@ -81,7 +81,7 @@ TEST_CASE("purge: data that were set aside are deleted, unless they had this pur
   const auto aside = d.root / "data" / "log.lost";
   const auto had = GENERATE(0U, 1U);
   make_private_directories(aside);
-  write_purge_mark(aside, had);
+  if (had > 0) purged_marker.write(aside, had);
   erase_secret_and_request_purge(*s);
   REQUIRE(purge(*s));
   CHECK(fs::exists(aside) == (had == 1));

@@ -22,7 +22,6 @@ inline constexpr const char* unfinished_copy_name = "data.mdb.part";  ///< a bac
 inline constexpr const char* contents_file_name = "contents";
 inline constexpr const char* log_directory_name = "log";
 inline constexpr const char* shard_directory_prefix = "shard-";
-inline constexpr const char* no_replica_file_name = "no-replica";  ///< in a shard's directory: its data are on other nodes
 
 /// The directory name of a shard in a data directory or backup with several shards.
 std::string name_of_shard(std::size_t shard);

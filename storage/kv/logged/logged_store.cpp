@@ -12,9 +12,9 @@
 #include "core/encoding/wire.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/kv/logged/flusher.hpp"
-#include "storage/kv/logged/purge_mark.hpp"
 #include "storage/kv/memtable/memtable.hpp"
 #include "storage/write_set.hpp"
 
@@ -353,7 +353,7 @@ class logged_store final : public replica_store {
       fs::remove_all(unfinished, error);
       throw;
     }
-    write_purge_mark(directory, purged);
+    if (purged > 0) purged_marker.write(directory, purged);
   }
 
   // Retained log segments are deleted when the state needs their space.

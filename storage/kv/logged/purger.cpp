@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/logged/logged_store.hpp"
-#include "storage/kv/logged/purge_mark.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -64,7 +64,7 @@ void register_backup(const fs::path& directory, const fs::path& backup) {
 }
 
 purger::purger(parts of, purge_options options) : of_(std::move(of)), options_(std::move(options)) {
-  if (!options_.directory.empty()) purged_ = read_purge_mark(options_.directory);
+  if (!options_.directory.empty()) purged_ = purged_marker.read(options_.directory).value_or(0);
   if (of_.threads != nullptr) loop_ = of_.threads->make_loop([this] { return step(); });
 }
 
@@ -113,10 +113,10 @@ purger::progress purger::advance(const std::stop_token& stop) try {
   if (loop_) process::loop_pool::before_blocking();
   of_.state.rewrite(stop);
   for (const auto& leftover : options_.leftovers)
-    if (read_purge_mark(leftover) < begun_) fs::remove_all(leftover);
+    if (purged_marker.read(leftover).value_or(0) < begun_) fs::remove_all(leftover);
   if (options_.on_purge) options_.on_purge(of_.whole);
   write_erasure_lists();
-  write_purge_mark(options_.directory, begun_);
+  purged_marker.write(options_.directory, begun_);
   log_purge_ = 0;
   is_log_purged_ = false;
   purged_ = std::exchange(begun_, 0);

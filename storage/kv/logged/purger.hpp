@@ -19,7 +19,6 @@
 
 namespace crema::storage {
 
-inline constexpr const char* purged_file_name = "purged";
 inline constexpr const char* erasure_list_file_name = "erasures";
 
 /// Requests a purge of all that earlier commits have removed. store_usage::purged reaches `number` once it is complete, which takes further
