@@ -1,6 +1,7 @@
 #include "cluster/consensus.hpp"
 
 #include "cluster/raft/crema_raft.h"
+#include "core/base/process/assertion.hpp"
 
 namespace crema::cluster {
 
@@ -50,6 +51,7 @@ std::vector<message> copy(const crema_raft_messages& messages) {
 }  // namespace
 
 consensus::consensus(const consensus_options& o, const stored_replica& stored) : raft_(nullptr, crema_raft_close) {
+  assert_that(o.heartbeat_ticks < o.election_ticks, "heartbeats are more frequent than elections");
   const auto entries = view(stored.entries);
   const crema_raft_ballot last{stored.last_ballot.term, stored.last_ballot.vote, stored.last_ballot.committed};
   const crema_raft_options options{o.id,

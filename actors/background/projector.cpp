@@ -9,6 +9,7 @@
 
 #include "actors/background/builder.hpp"
 #include "actors/background/duty_names.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/tables/build.hpp"
@@ -199,6 +200,7 @@ class projector : public base_actor {
 
   // The checkpoint also advances without changed rows, or each start would read the journal from the view's last event.
   void write() {
+    assert_that(!writing_, "a projector has one write in progress at a time");
     auto item = unwritten_records_ < records_per_write ? views_->take() : views_->take_with_checkpoint();
     if (!item) return;
     unwritten_records_ = 0;

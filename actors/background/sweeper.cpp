@@ -10,6 +10,7 @@
 #include "actors/background/duty_names.hpp"
 #include "actors/calls/pause.hpp"
 #include "actors/runtime/inbox.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -62,6 +63,7 @@ class sweeper : public base_actor {
  private:
   // The lane is read from disk, so all appends of this actor and its predecessor must be durable first.
   void append(append_request request) {
+    assert_that(!is_waiting_, "a sweeper appends only after its last append is durable");
     request.guard = guard_;
     request.deferrable = true;
     is_waiting_ = true;

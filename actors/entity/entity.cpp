@@ -5,6 +5,7 @@
 
 #include "actors/messaging/ask_client.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/messages/addressing.hpp"
@@ -216,6 +217,7 @@ void entity::load_and_decide(delivery_ptr d) {
 }
 
 void entity::stash_delivery(delivery_ptr d) {
+  assert_that(!blocked_state_ || !blocked_state_->slowed, "an aggregate delays one delivery at a time");
   busy_ = true;
   make_blocked_state().slowed = std::move(d);
 }
@@ -491,6 +493,7 @@ void entity::on_reply(ask_reply& r) {
 }
 
 void entity::fail_chain(chain& c, const rejection& why) {
+  assert_that(c.open == 0, "a chain fails only after all of its asks have ended");
   c.held.clear();  // undoes the successful steps
   deciding_ = nullptr;
   record_handled(*c.cause, is_operational_error(why.kind), name_of(why.kind));
@@ -842,6 +845,7 @@ bool entity::waits_for_verdict(const delivery_ptr& d, pending_holds::askers pend
 
 // A durable message has no caller that could learn of its rejection, so it is kept for an operator.
 void entity::store_dead_letter(delivery& d, const rejection& why) {
+  assert_that(d.is_durable(), "a rejection is stored only if no caller can receive it");
   const auto r = make_record(d, shared_.records.now());
   r->dead_lettered = dead_letter_of(d, why.detail, 1, who_.guard.where, r->at);
   const auto written = append({.record = r}, d);

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "actors/runtime/delivery.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 
 namespace crema::actors {
@@ -56,8 +57,9 @@ class mailbox {
     return false;
   }
 
-  /// The oldest comes first. Requires `i < unfinished`.
+  /// The oldest comes first.
   const entry& at(std::size_t i, std::uint64_t unfinished) const {
+    assert_that(i < unfinished && (!queue_ || unfinished <= queue_->entries.size()), "only unfinished deliveries are listed");
     return queue_ ? queue_->entries[queue_->entries.size() - unfinished + i] : newest_;
   }
 

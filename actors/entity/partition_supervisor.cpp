@@ -18,6 +18,7 @@
 #include "actors/entity/mailbox.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
 #include "actors/runtime/inbox.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/backoff.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
@@ -287,6 +288,7 @@ class active_entities {
   }
 
   [[gnu::flatten]] void hand_over(slot& s, delivery_ptr d) {
+    assert_that(s.state == slot_state::active && !s.waiting, "no delivery overtakes those that wait for a restart");
     const auto unfinished = s.unfinished();
     s.deliveries.add(*d, unfinished, shared_.settings.ask_time_limit.count() * 1000);
     s.by.gauge->is_timed.store(unfinished > 0, std::memory_order_relaxed);
@@ -353,8 +355,10 @@ class active_entities {
   void passivate_or_requeue(place p) {
     if (!is_idle(*p)) return touch(p);
     // Most aggregates are never needed again. One that has come back once will probably do so again.
-    if (auto state = std::exchange(p->by.gauge->state, {}); state.was_reactivated && make_room_in(cached_))
-      cached_.emplace(p->id, std::move(state));
+    if (auto state = std::exchange(p->by.gauge->state, {}); state.was_reactivated && make_room_in(cached_)) {
+      const bool is_new = cached_.emplace(p->id, std::move(state)).second;
+      assert_that(is_new, "an active aggregate has no cached state");
+    }
     p->by.gauge->last_step_us.store(-1, std::memory_order_relaxed);
     if (pooled_.size() < pooled_max)
       pooled_.push_back(std::move(p->by));
@@ -373,7 +377,7 @@ class active_entities {
   boost::unordered_flat_map<std::uint64_t, place> slots_;             // by number
   id_map ids_by_key_;                                                 // of active ones whose key may not be in the index yet
   id_map stored_ids_;                                                 // cached from the index; only an erasure changes a key's number
-  boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones; never of one that has a slot
+  boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones
   std::int64_t counted_ = 0;                                          // the slot count last reported to the node
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
@@ -594,6 +598,7 @@ class partition_supervisor : public base_actor {
   }
 
   void forward(delivery_ptr d) {
+    assert_that(admits_requests_ || d->is_durable(), "requests and asks wait until the first barrier");
     if (is_idle_) sweep_after(sweep_every);
     if (d->returns > 0 || d->attempts > 0) shared_.entities.spans.mark(mark_kind::redelivery, *d);
     std::uint64_t id = 0;
@@ -713,6 +718,7 @@ class partition_supervisor : public base_actor {
 
   // Stores the message for operators, and answers any waiting caller.
   void dead_letter(delivery& d, const std::string& error) {
+    assert_that(!(d.compensating && d.is_durable()), "a failing undo is retried forever");
     auto& names = shared_.dispatcher.timer_names();
     if (d.is_named_timer() && names.classify(d.ref()) == named_timers::verdict::drop) return shared_.dispatcher.acknowledge(d);
     ++shared_.contexts[context_.index].dead_letters;

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "actors/messaging/ask_message.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
@@ -108,6 +109,7 @@ class ask_client : public base_actor {
   }
 
   void transmit(storage::ask_id id, open_ask& a) {
+    assert_that(id.epoch != 0, "an ask leaves its shard only after a reservation is durable");
     a.sent_ms = shared_.time.steady_ms();
     queue(a.ask.to(), {kind::ask, id, static_cast<std::uint64_t>(std::max<std::int64_t>(0, a.ask->deadline_ms - a.sent_ms)), a.body});
     if (auto& probe_at_ms = shards_[a.ask.to()].probe_at_ms; !probe_at_ms) probe_at_ms = a.sent_ms + probe_shard_every.count();

@@ -11,6 +11,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "core/base/process/assertion.hpp"
 
 namespace crema::actors {
 
@@ -28,6 +29,7 @@ class outgoing_ask {
   const delivery* operator->() const noexcept { return ask_.get(); }
   shard_id to() const noexcept { return to_; }
   void answer(ask_reply reply) {
+    assert_that(ask_ != nullptr, "an ask gets exactly one reply");
     const auto asked = std::exchange(ask_, nullptr);
     reply.ask = asked->as<delivery::ask>().number;
     send_reply(asked->as<delivery::ask>().reply_to, std::move(reply));

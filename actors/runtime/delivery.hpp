@@ -71,7 +71,6 @@ struct delivery {
   bool is() const noexcept {
     return std::holds_alternative<Kind>(kind);
   }
-  /// Requires is<Kind>().
   template <class Kind>
   const Kind& as() const noexcept {
     assert_that(is<Kind>(), "a delivery is used only as its own kind");

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/process/assertion.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
@@ -26,8 +27,10 @@ class hold_ticket {
     std::vector<storage::stored_message> messages;  ///< see storage::hold::leaves_to_asker()
   };
 
-  /// `step` is an appended record with a hold.
-  hold_ticket(message_dispatcher& dispatcher, storage::record_ptr step) : dispatcher_(dispatcher), step_(std::move(step)) {}
+  /// `step` is an appended record.
+  hold_ticket(message_dispatcher& dispatcher, storage::record_ptr step) : dispatcher_(dispatcher), step_(std::move(step)) {
+    assert_that(step_->held.has_value(), "the record of a ticket has a hold");
+  }
   hold_ticket(message_dispatcher& dispatcher, remote_step step);
   hold_ticket(const hold_ticket&) = delete;
   hold_ticket& operator=(const hold_ticket&) = delete;

@@ -148,6 +148,7 @@ process::instant journal::take_batch() {
 }
 
 journal::batch journal::take_queue() {
+  assert_that(!commit_, "the journal commits one batch at a time");
   const auto room = std::min(settings_.batch_items_max, std::max(undivided, queue_.steps.size() / 2));
   auto taken = std::exchange(queue_, {});
   const auto leave_rest = [](auto& all, auto first, auto& left) {
@@ -230,6 +231,7 @@ void journal::fail(const std::exception& why) {
 }
 
 void journal::answer(batch b) {
+  assert_that(!failed_, "nothing is acknowledged after a failed commit");
   auto done = std::make_shared<committed_batch>();
   done->previous = durable_.load();
   done->records.reserve(b.steps.size());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/runtime/inbox.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
 
@@ -56,6 +57,7 @@ hold_ticket::~hold_ticket() {
 }
 
 void hold_ticket::confirm() {
+  assert_that(!has_ended_, "a hold ends once");
   has_ended_ = true;
   if (!remote_) dispatcher_.confirm(step_->hold_ref(), *step_->held);
 }

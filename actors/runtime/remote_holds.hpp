@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/process/assertion.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
@@ -22,11 +23,12 @@ class remote_holds {
 
   struct entry {
     storage::outbox_ref where;
-    std::shared_ptr<const storage::hold> step;  ///< it has an asker
-    std::int64_t since_ms = 0;                  ///< steady clock
+    std::shared_ptr<const storage::hold> step;
+    std::int64_t since_ms = 0;  ///< steady clock
   };
 
   void add(entry e) {
+    assert_that(e.step->asker != nullptr, "a remote hold has an asker");
     const std::lock_guard lock(mutex_);
     by_path_[e.step->asker->path] = e.where.id.sequence;
     held_.emplace(e.where.id.sequence, std::move(e));

@@ -14,6 +14,7 @@
 #include "actors/entity/partition_supervisor.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/supervision/supervisor.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 
 namespace crema::actors {
@@ -72,7 +73,7 @@ class bulkhead : public supervisor {
     std::int64_t began_us = 0;
     std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
     std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
-    std::optional<call_result> verdict = {};  // set when the partner's time has ended; it has no deadline then
+    std::optional<call_result> verdict = {};  // set when the partner's time has ended
   };
   struct slot {
     std::uint32_t calls = 0, overdue = 0;
@@ -107,6 +108,7 @@ class bulkhead : public supervisor {
   storage::lane lane_of(std::size_t partition) const { return {context_.index, static_cast<std::uint16_t>(partition)}; }
 
   caf::actor spawn_child(std::size_t p) override {
+    assert_that(owns_partitions_, "partitions start only after their predecessors are fenced off");
     auto& s = shared_;
     const fence guard{lane_of(p), s.random.next()};
     s.journal.set_epoch(guard.where, guard.epoch);
@@ -296,6 +298,7 @@ class bulkhead : public supervisor {
 
   void time_out(std::uint64_t number, std::int64_t now_us) {
     auto& c = calls_.at(number);
+    assert_that(!c.verdict, "an ask with a verdict has no deadline");
     const auto late = "'" + context_.name + "' did not answer in time.";
     if (const auto asker = std::exchange(c.asker, nullptr)) {
       ++status_.timed_out;

@@ -15,6 +15,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "cluster/byte_layout.hpp"
 #include "cluster/facade/client_sessions.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/reply_codec.hpp"
 #include "core/ports/system_facade.hpp"
@@ -34,8 +35,11 @@ class open_requests {
     const auto at = all_.find(number);
     return at == all_.end() ? nullptr : &at->second;
   }
-  /// The request must exist.
-  Request take(std::uint64_t number) { return std::move(all_.extract(number).mapped()); }
+  Request take(std::uint64_t number) {
+    const auto found = all_.extract(number);
+    assert_that(!found.empty(), "only an open request is removed");
+    return std::move(found.mapped());
+  }
 
   /// No open request has a lower number.
   std::uint64_t oldest() {

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/wake_batch.hpp"
 #include "storage/tables/format.hpp"
 
@@ -63,6 +64,7 @@ fitness_monitor::ports shard_host::monitor_ports() {
 }
 
 void shard_host::start(receivers facade, telemetry::metrics& metrics) {
+  assert_that(!is_running_, "a host opens its peer transport once");
   facade_ = std::move(facade);
   transport_events events;
   events.message = lifetime_guard_.guard([this](const std::string& node, std::uint32_t channel, std::string m) {

@@ -1,10 +1,12 @@
 #include "core/feed/topics.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cctype>
 #include <iterator>
 #include <stdexcept>
 
+#include "core/base/process/assertion.hpp"
 #include "core/encoding/codec.hpp"
 
 namespace crema::feed {
@@ -78,6 +80,7 @@ shard_index::shard_index(feed_source& source, std::vector<stored_id> contexts, s
       checkpoints_{head_} {}
 
 std::uint64_t shard_index::checkpoint::offset_of(const selection& s) const noexcept {
+  assert_that(std::has_single_bit(s.parts), "the number of a shard's partitions is a power of two");
   const std::size_t first = std::size_t{s.context.value_or(0)} * buckets, end = s.context ? first + buckets : counts.size();
   std::uint64_t sum = 0;
   for (auto i = first + s.part; i < end; i += s.parts) sum += counts[i];

@@ -15,6 +15,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/tls/certificates.hpp"
 #include "core/ports/caller.hpp"
 #include "http/connection/engine.hpp"
@@ -56,11 +57,13 @@ class transport {
   std::string name_of_peer() { return tls_ ? tls::name_of_peer(tls_->native_handle()) : std::string(); }
   template <class Buffers, class Handler>
   void async_read_some(const Buffers& to, Handler handler) {
+    assert_that(!is_in_pool_, "nothing is read while another thread performs the handshake");
     tls_ ? tls_->async_read_some(to, std::move(handler)) : socket_.async_read_some(to, std::move(handler));
   }
   /// Writes all bytes.
   template <class Buffers, class Handler>
   void async_write(const Buffers& from, Handler handler) {
+    assert_that(!is_in_pool_, "nothing is written while another thread performs the handshake");
     tls_ ? net::async_write(*tls_, from, std::move(handler)) : net::async_write(socket_, from, std::move(handler));
   }
   /// Tells the other side that nothing more is written. `handler(error_code)` may wait for its answer.

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/schedule_marks.hpp"
@@ -294,6 +295,7 @@ class journal_writer::batch {
   }
 
   void add(const commit_item& step) {
+    assert_that(row_keys_.size() < row_keys_.capacity(), "the keys of a batch are never reallocated");
     for (const auto& r : step.replacements) replace(r);
     if (step.row.state) sorted_.add({table::state, row_keys_.emplace_back(row_key(step.row.where, step.record->subject.id)), {}}, &step);
     visit_changes(step.changes.view(), [this](const change& c) { sorted_.add(c); });

@@ -6,13 +6,17 @@
 #include <atomic>
 #include <cstdint>
 
+#include "core/base/process/assertion.hpp"
+
 namespace crema::storage {
 
 class used_numbers {
  public:
-  /// Must be the first call.
   void add_all_up_to(std::uint64_t highest) noexcept {
-    for (auto& mark : marks_) mark = highest;
+    for (auto& mark : marks_) {
+      assert_that(mark == 0, "the range of used numbers is added first");
+      mark = highest;
+    }
   }
   void add(std::uint64_t n) noexcept {
     auto& mark = marks_[n % marks_.size()];

@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -10,6 +11,7 @@
 namespace crema::storage {
 
 void refold::add(std::string_view key, std::string_view row) {
+  assert_that(unfolded_.empty() && bytes_read_ == 0, "rows are added before a refold advances");
   aggregates_.push_back({std::string(key), std::string(row), decode_row_header(row), context_.state->make()});
   unread_.emplace(aggregates_.back().header.sequence, aggregates_.size() - 1);
 }
@@ -92,6 +94,7 @@ value refold::state_of(const aggregate& a) const {
 bool refold::is_archived(const aggregate& a) const { return context_.archived && context_.archived(state_of(a).data()); }
 
 std::string refold::row_of(const aggregate& a) const {
+  assert_that(unread_.empty() && unfolded_.empty(), "only a completely folded state becomes a row");
   auto header = a.header;
   header.context_version = context_.version;
   return encode_row(header, state_of(a));

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
@@ -433,6 +434,7 @@ void projection::add(const std::vector<const view_declaration*>& views) {
 }
 
 const view_declaration& projection::furthest_behind() const {
+  assert_that(!groups_.empty(), "only a projection with views can be behind");
   return *std::ranges::min_element(groups_, {}, &visible_records::position)->views().front();
 }
 

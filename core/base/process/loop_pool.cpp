@@ -4,6 +4,7 @@
 #include <optional>
 #include <system_error>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/process/watchdog.hpp"
 #include "core/base/process/watched_thread.hpp"
@@ -136,6 +137,7 @@ void loop_pool::sleep(std::unique_lock<std::mutex>& lock) {
 }
 
 void loop_pool::run(worker& w, loop& l, std::unique_lock<std::mutex>& lock) {
+  assert_that(!l.is_running && !l.is_stopped, "a loop runs one step at a time, and none after it has stopped");
   l.is_due = false;
   l.is_running = true;
   w.busy_since = std::chrono::steady_clock::now();

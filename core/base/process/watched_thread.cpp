@@ -11,6 +11,7 @@
 #include <mutex>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/process/watchdog.hpp"
@@ -47,6 +48,7 @@ watched_thread::watched_thread(const std::string& name, const worker_pool* pool)
 }
 
 watched_thread::~watched_thread() {
+  assert_that(::pthread_equal(handle_, ::pthread_self()) != 0, "a watched thread ends its own watch");
   watchdog::remove(*this);
   current = nullptr;
   if (const stack_t none{nullptr, SS_DISABLE, 0}; !signal_stack_.empty()) ::sigaltstack(&none, nullptr);

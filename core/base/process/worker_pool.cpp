@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/process/watchdog.hpp"
 #include "core/base/process/watched_thread.hpp"
@@ -24,6 +25,7 @@ worker_pool::worker_pool(std::string name) : shared_(lanes_.emplace_back(std::mo
 
 void worker_pool::add_group(const std::string& name) {
   const std::lock_guard lock(mutex_);
+  assert_that(workers_.empty(), "groups are added before a pool starts");
   lanes_.emplace_back(shared_.name + ":" + name);
 }
 

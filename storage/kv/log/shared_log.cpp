@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/loop_pool.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
@@ -24,6 +25,7 @@ shared_log::~shared_log() {
 
 std::shared_ptr<write_ahead_log> shared_log::segments() const {
   const std::lock_guard lock(writing_);
+  assert_that(log_ != nullptr, "segments are used only after a stream was resumed or added");
   return log_;
 }
 

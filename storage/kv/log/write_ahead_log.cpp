@@ -148,6 +148,7 @@ class segment_supply {
   }
 
   void make_ready(std::unique_lock<std::mutex>& lock) {
+    assert_that(!working_ && !ready_, "segments are made one at a time, in the order of use");
     fs::path spent;
     if (recycles_ && !spent_.empty()) {
       spent = std::move(spent_.front());
@@ -449,6 +450,7 @@ class segmented_log final : public write_ahead_log {
   }
 
   void make_durable() {
+    assert_that(!broken_, "a failed sync is never retried");
     if (durable_ == end_) return;
     options_.run_sync([this] { file_->sync(); });
     const std::lock_guard guard(mutex_);
@@ -554,6 +556,7 @@ class segmented_log final : public write_ahead_log {
         spent.push_back(path_of(first->number));
       }
       segments_.erase(segments_.begin(), first);
+      assert_that(!segments_.empty() && segments_.front().number <= durable_.segment, "the segment with the last durable entry stays");
     }
     if (!spent.empty()) supply_->give_back(spent);
   }
