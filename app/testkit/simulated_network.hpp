@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <filesystem>
 #include <map>
 #include <set>
 #include <string>
@@ -19,8 +18,6 @@ class simulated_network {
   struct delivery {
     cluster::replica_id from = 0, to = 0;
     std::string payload;
-    std::filesystem::path state = {};  ///< a snapshot that arrived before it, unless a later one replaced it
-    std::uint64_t snapshot = 0;
     std::uint32_t channel = 0;  ///< opaque to the network
   };
 

@@ -66,6 +66,7 @@ void faulty_cluster::use(machine& m, shard_id shard) {
   if (!host.has_replica()) return (void)(out_.moves += had_replica_.erase({m.index, shard}));
   had_replica_.emplace(m.index, shard);
   const bool leads = host.leads();
+  if (leads && cluster_.now() % 10 == 0) check_leader(m, shard);  // a view is too costly for each moment
   if (random_.one_in(leads ? 2 : 10))
     host.await_linearizable([this, &m, &host, &c, shard, least = c.seen, asked_at = cluster_.now()](const std::optional<rejection>& why) {
       if (why || !host.has_replica()) return;
@@ -83,6 +84,13 @@ void faulty_cluster::use(machine& m, shard_id shard) {
       host.commit(changes);  // or the task ends with its exception
       c.seen = std::max(c.seen, value);
     });
+}
+
+void faulty_cluster::check_leader(const machine& m, shard_id shard) {
+  const auto raft = m.member->host(shard).view().agreement;
+  if (raft.as != cluster::role::leader) return;
+  const auto first = leaders_.try_emplace({shard, raft.term}, m.index).first->second;
+  out_.found.expect(first == m.index, "shard ", shard, " has two leaders in term ", raft.term);
 }
 
 void faulty_cluster::inject_faults() {

@@ -3,8 +3,10 @@
 // Nodes are killed, stopped, paused, partitioned and drained. Their clocks drift as much as leader_lease allows. There are failed writes,
 // power cuts and a lost disk. Meanwhile clients increment a counter in each shard, and read it at any replica.
 //
-// Invariant: no read returns less than was acknowledged or read before it began.
+// Invariants: no read returns less than was acknowledged or read before it began, and no term has two leaders.
 #pragma once
+
+#include <map>
 
 #include <memory>
 #include <vector>
@@ -34,6 +36,7 @@ class faulty_cluster {
   };
 
   void use(machine& m, shard_id shard);
+  void check_leader(const machine& m, shard_id shard);
   void inject_faults();
   void cut_off_a_leader();
   void drain(const machine& m);
@@ -42,8 +45,9 @@ class faulty_cluster {
   testing::rng random_;
   const bool breaks_leases_;
   shards_run& out_;
-  std::vector<counter> counters_;                           // by shard
-  std::set<std::pair<std::size_t, shard_id>> had_replica_;  // by node
+  std::vector<counter> counters_;                                      // by shard
+  std::set<std::pair<std::size_t, shard_id>> had_replica_;             // by node
+  std::map<std::pair<shard_id, std::uint64_t>, std::size_t> leaders_;  // by term
   bool is_troubled_ = true, may_lose_disk_;
   simulated_cluster cluster_;
 };

@@ -20,15 +20,6 @@ inline std::filesystem::path scratch_root() {
   return is_suitable ? std::filesystem::path(in_memory) : std::filesystem::temp_directory_path();
 }
 
-/// A file's bytes, read and written by the disk that may fail.
-inline void copy_bytes(const std::filesystem::path& from, const std::filesystem::path& to) {
-  const storage::segment_file source(from, storage::segment_file::use::read);
-  storage::segment_file copy(to, storage::segment_file::use::make);
-  const auto bytes = source.read(0, source.size());
-  copy.write(0, {bytes});
-  copy.sync();
-}
-
 struct scratch_disk {
   scratch_disk() : above(scratch_root()), root(above.path / "disk") {
     std::filesystem::create_directory(root);

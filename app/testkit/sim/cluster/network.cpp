@@ -39,8 +39,7 @@ class network::port final : public cluster::peer_transport {
     const auto p = peers_.find(node);
     if (all_.ports_[node_] != this || p == peers_.end() || !p->second.state.up) return false;
     const auto delay = all_.delays_.find({node_, p->second.node});
-    all_.wires_.send({node_, p->second.node, std::move(message), {}, 0, channel},
-                     all_.now_ + (delay == all_.delays_.end() ? 0 : delay->second));
+    all_.wires_.send({node_, p->second.node, std::move(message), channel}, all_.now_ + (delay == all_.delays_.end() ? 0 : delay->second));
     return true;
   }
   void send_file(const std::string& node, const std::filesystem::path& file, const std::string& name,

@@ -1,0 +1,236 @@
+// Replicas on real files, step by step: commits, snapshots, power cuts and damaged data.
+#include <catch2/catch.hpp>
+#include <fstream>
+
+#include "app/testkit/disk/scratch_disk.hpp"
+#include "cluster/member/member.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/write_set.hpp"
+#include "tests/cluster/small_store.hpp"
+
+namespace crema::cluster::replica_test {
+
+namespace {
+
+/// Replicas 1 to 3, of the nodes n1 to n3. Replica 1 leads. Snapshots are collected, and not delivered.
+struct three_replicas {
+  explicit three_replicas(const members& who) {
+    auto rows = put_node("n1", {1, ""}) + put_node("n2", {2, ""}) + put_node("n3", {3, ""});
+    storage::append_change(rows, {storage::table::state, "a", "precious"});
+    for (const replica_id id : {1U, 2U, 3U}) {
+      auto p = parts_of(id);
+      p.storage = storage::with_node_log(p.storage, p.directory);
+      if (id == 1) leaders_log = p.storage.node_log;
+      make_replica(p, has(who.voters, id) ? who : members{}, rows);
+      all.try_emplace(id, parts[id] = p);
+    }
+    leader().agreement().campaign();
+    run();
+  }
+  replica_dependencies parts_of(replica_id id) {
+    auto p = replica_dependencies_of(scratch.root / std::to_string(id), testing::small_store());
+    p.consensus.id = id;
+    p.storage.log.segment_bytes = 16'384;
+    p.copy_in_background = p.storage.log.ahead = p.storage.flush_in_background = false;
+    p.send = [this](const outgoing& o) {
+      on_send();
+      o.state.empty() ? sent.push_back(o.what) : snapshots.push_back(o);
+    };
+    return p;
+  }
+  replica& leader() { return all.at(1); }
+  void run() {
+    for (int round = 0; round < 20; ++round) {
+      for (auto& [id, r] : all) r.advance();
+      for (const auto& m : std::exchange(sent, {})) all.at(m.to).receive(m.payload);
+    }
+  }
+  void put(std::string_view key, std::uint64_t decided_in = 0) {
+    std::string changes;
+    storage::append_change(changes, {storage::table::state, key, "later"});
+    const auto done = [this](proposal_result r) { last_result = r; };
+    leader().propose(changes, done, decided_in);
+  }
+  /// Makes replica 3 a learner, and returns the snapshot that it is offered.
+  outgoing add_learner() {
+    REQUIRE(leader().agreement().change_members({1, 2}, {3}));
+    run();
+    return snapshots.at(0);
+  }
+  void lose_power() {
+    scratch.disk->cut_power();
+    all.clear();
+    parts.clear();
+    leaders_log.reset();
+  }
+  void damage_leader() const {
+    const auto file = scratch.root / "1" / storage::data_file_name;
+    std::ifstream in(file, std::ios::binary);
+    const auto at = std::string(std::istreambuf_iterator<char>(in), {}).find("precious");
+    testing::faulty_disk::flip_bit(file, at, 0);
+  }
+
+  testing::scratch_disk scratch;
+  std::vector<message> sent;
+  std::vector<outgoing> snapshots;
+  std::optional<proposal_result> last_result;
+  std::function<void()> on_send = [] {};
+  std::shared_ptr<storage::shared_log> leaders_log;
+  std::map<replica_id, replica_dependencies> parts;
+  std::map<replica_id, replica> all;
+};
+
+}  // namespace
+
+TEST_CASE("replicas: an acknowledged change survives a power cut on a majority") {
+  three_replicas t({{1, 2}});
+  t.put("b");
+  t.run();
+  REQUIRE(t.last_result == proposal_result::committed);
+  t.lose_power();
+  t.scratch.disk->restart(testing::unsynced::lost);
+  for (const replica_id id : {1U, 2U}) {
+    auto parts = t.parts_of(id);
+    parts.storage.log.read_only = true;
+    const auto stopped = read_replica(parts);
+    CHECK(stopped->read()->get(storage::table::state, "b") == "later");
+  }
+}
+
+TEST_CASE("replicas: a change that was decided in an earlier term is refused") {
+  three_replicas t({{1, 2, 3}});
+  t.put("b", t.leader().agreement().status().term - 1);
+  t.run();
+  CHECK(t.last_result == proposal_result::refused);
+  CHECK_FALSE(t.leader().state().read()->get(storage::table::state, "b"));
+}
+
+TEST_CASE("replicas: a leader applies a commit before it announces it, so that a read under its lease sees it") {
+  three_replicas t({{1, 2, 3}});
+  t.on_send = [&] { CHECK(t.leader().applied() == t.leader().agreement().status().committed); };
+  t.put("b");
+  t.run();
+  CHECK(t.last_result == proposal_result::committed);
+}
+
+TEST_CASE("replicas: given another copy of the state than the one that is offered, then it is not installed") {
+  three_replicas t({{1, 2}});
+  const auto offer = t.add_learner();
+  auto& learner = t.all.at(3);
+  learner.receive(offer.what.payload, offer.state, offer.what.snapshot + 1);
+  learner.advance();
+  CHECK(learner.applied() == 0);
+}
+
+TEST_CASE("snapshot: after a power cut at any point of its installation, a replica has the old state or the new one") {
+  bool is_installed = false;
+  for (std::uint64_t n = 1; !is_installed; ++n) {
+    CAPTURE(n);
+    three_replicas t({{1, 2}});
+    t.put("b");
+    t.run();
+    const auto offer = t.add_learner();
+    auto& disk = *t.scratch.disk;
+    disk.cut_power_at(disk.operations() + n);
+    try {
+      t.all.at(3).receive(offer.what.payload, offer.state, offer.what.snapshot);
+      t.all.at(3).advance();
+    } catch (const storage::storage_error&) { REQUIRE_FALSE(disk.has_power()); }
+    is_installed = disk.has_power();
+    t.lose_power();
+    disk.restart(n);
+    const replica reopened(t.parts_of(3));
+    const bool is_new = reopened.state().read()->get(storage::table::state, "b") == "later";
+    CHECK(reopened.applied() == (is_new ? offer.what.snapshot : 0));
+    CHECK((is_new || !is_installed));
+  }
+}
+
+TEST_CASE("snapshot: a copy that did not arrive is offered again") {
+  three_replicas t({{1, 2}});
+  const auto first = t.add_learner();
+  t.put("b");
+  t.run();
+  t.leader().report_snapshot(3, false);
+  for (int ticks = 0; ticks < 20; ++ticks, t.run()) t.leader().tick();
+  CHECK(t.snapshots.at(1).what.snapshot == first.what.snapshot);
+}
+
+TEST_CASE("damage: a snapshot is verified before it is sent") {
+  three_replicas t({{1, 2}});
+  const bool is_damaged = GENERATE(false, true);
+  if (is_damaged) t.damage_leader();
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {3}));
+  t.run();
+  CHECK(t.snapshots.size() == (is_damaged ? 0U : 1U));
+  CHECK(t.leader().is_damaged() == is_damaged);
+}
+
+TEST_CASE("snapshot: the log is retained during the transfer, and as long again") {
+  three_replicas t({{1, 2}});
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {3}));
+  t.run();
+  const auto is_retained_after = [&](int ticks) {
+    for (; ticks > 0; --ticks, t.run()) t.leader().tick();
+    return t.leaders_log->segments()->retains();
+  };
+  CHECK(is_retained_after(2000));
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
+  t.run();
+  t.leader().report_snapshot(3, true);
+  CHECK(is_retained_after(1990));
+  CHECK_FALSE(is_retained_after(20));
+}
+
+TEST_CASE("damage: a replica is copied after all if its shard cannot commit otherwise") {
+  three_replicas t({{1}});
+  t.damage_leader();
+  REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
+  int ticks = 0;
+  for (t.run(); t.snapshots.empty() && ticks < 1000; ++ticks, t.run()) t.leader().tick();
+  CHECK(ticks == 200);
+}
+
+TEST_CASE("damage: a read or a scrub marks the replica, which then repairs no other one") {
+  three_replicas t({{1, 2, 3}});
+  t.damage_leader();
+  storage::scrub_position start;
+  SECTION("read") { CHECK_THROWS(t.leader().state().read()->get(storage::table::state, "a")); }
+  SECTION("scrub") { t.leader().state().scrub(start, 1U << 20U); }
+  CHECK(t.leader().is_damaged());
+  CHECK_FALSE(t.leader().verified_copy(0));
+}
+
+TEST_CASE("damage: the copy for a repair is verified") {
+  three_replicas t({{1, 2, 3}});
+  t.damage_leader();
+  REQUIRE_FALSE(t.leader().is_damaged());
+  CHECK_FALSE(t.leader().verified_copy(0));
+  CHECK(t.leader().is_damaged());
+}
+
+TEST_CASE("damage: a repair keeps the entries after its copy, also those that are not committed yet") {
+  three_replicas t({{1, 2}});
+  t.all.at(2).mark_damaged();
+  t.all.at(2).tick();
+  const auto index = t.leader().verified_copy(t.all.at(2).applied()).value();
+  t.put("committed");
+  t.run();
+  t.put("acknowledged");
+  t.leader().advance();
+  for (const auto& m : std::exchange(t.sent, {})) t.all.at(m.to).receive(m.payload);
+  t.all.at(2).advance();
+
+  CHECK_FALSE(t.all.at(2).repair(t.leader().offered_state(), index - 1, [] {}));
+  REQUIRE(t.all.at(2).repair(t.leader().offered_state(), index, [] {}));
+  t.all.erase(2);
+  auto& repaired = t.all.try_emplace(2, t.parts.at(2)).first->second;
+  repaired.advance();
+  CHECK(repaired.id() == 2);
+  CHECK_FALSE(repaired.is_damaged());
+  CHECK(repaired.state().read()->get(storage::table::state, "committed") == "later");
+  t.run();  // it stops if it has lost what it acknowledged
+  CHECK(repaired.state().read()->get(storage::table::state, "acknowledged") == "later");
+}
+
+}  // namespace crema::cluster::replica_test
