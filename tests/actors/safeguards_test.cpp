@@ -18,10 +18,6 @@ const storage::address first_ledger{ledgers, 1, {}};
 struct plain_node : stepped_node {
   explicit plain_node(actors::runtime_settings s = few_partitions()) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
 
-  // Steps until a ledger's step waits for its caller's record.
-  void step_until_a_step_is_held() {
-    while (!holds_a_step()) REQUIRE(step());
-  }
   bool holds_a_step() { return shared().holds.askers_of(first_ledger) != actors::pending_holds::askers::none; }
 };
 

@@ -42,7 +42,6 @@ class loop_pool : public std::enable_shared_from_this<loop_pool> {
 
   /// The step function returns times of the steady clock. The first step follows the first wake().
   std::unique_ptr<event_loop> make_loop(event_loop::step_function step);
-  loop_factory factory() { return std::bind_front(&loop_pool::make_loop, shared_from_this()); }
 
   /// Runs the calling thread's deferred wake-ups. If the thread is one of a pool, it is replaced at once.
   static void before_blocking();
