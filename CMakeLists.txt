@@ -92,6 +92,8 @@ crema_compile_together(cafe_domain 0 common_headers)
 target_link_libraries(cafe_domain PUBLIC crema_flags)
 set_target_properties(cafe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
+add_subdirectory(tools/sandbox)
+
 include(tools/cmake/package.cmake)
 include(tools/cmake/check.cmake)
 

@@ -116,6 +116,9 @@ RULES = {
     "app/testkit": Rule([*CORE, "actors", "app/client", "core/base", "cluster", "config", "core/feed", "http", "modules/payments", "storage", "app/testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
     # A test of pure rules links no node.
     "app/testkit/rules": Rule([*CORE, "app/testkit/rules"], posix=False),
+    # The fake providers share no code with the adapters that they test, and the sandbox runs them without the rest of the kit.
+    "app/testkit/providers": Rule([*CORE, "app/testkit/providers"], ["nlohmann/json"], posix=False),
+    "tools/sandbox": Rule(["app/outbound", "app/testkit/providers", "app/testkit/rng.hpp", "tools/sandbox"], ["Boost", "CLI11", "nlohmann/json"]),
 }
 FREE = ("tests", "bench")
 PROGRAM = ("app/main.cpp", "app/systems.hpp")  # the program `crema`, which names its systems
@@ -254,6 +257,8 @@ class Canaries(unittest.TestCase):
             ("app/testkit/virtual_node.hpp", "<catch2/catch.hpp>"),
             ("app/testkit/sim/simulated_clients.cpp", '"tests/support/hand_clock.hpp"'),
             ("app/testkit/rules/expect.cpp", '"actors/node.hpp"'),
+            ("app/testkit/providers/stripe_account.cpp", '"modules/payments/limits.hpp"'),
+            ("tools/sandbox/sandbox.cpp", '"app/testkit/payments/fake_provider.hpp"'),
             ("actors/node.cpp", '"app/testkit/rng.hpp"'),
             ("storage/kv/memory/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),

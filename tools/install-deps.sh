@@ -6,7 +6,6 @@
 #   tools/install-deps.sh soak    also what ./test.sh --soak takes
 #   tools/install-deps.sh bench   also what the benchmarks take
 #   tools/install-deps.sh package also what a Debian package takes
-#   tools/install-deps.sh sandbox also what the payment sandbox takes
 #   tools/install-deps.sh site    also what the documentation site takes
 # With CREMA_INSTALL=no it installs nothing: you provide the dependencies.
 set -euo pipefail
@@ -64,8 +63,8 @@ wanted=("${build_packages[@]}")
 [[ "${1:-}" =~ ^(site|soak)$ ]] && wanted+=("${site_packages[@]}")
 [[ "${1:-}" == bench ]] && wanted+=("${bench_packages[@]}")
 [[ "${1:-}" == package ]] && wanted+=("${package_packages[@]}")
-# For the payment sandbox and the Helm chart. Any Go from 1.19 on will do.
-[[ "${1:-}" =~ ^(all|soak|bench|sandbox)$ ]] && ! command -v go >/dev/null && wanted+=(golang-go)
+# For the Helm chart and third-party test tools. Any Go from 1.19 on will do.
+[[ "${1:-}" =~ ^(all|soak)$ ]] && ! command -v go >/dev/null && wanted+=(golang-go)
 
 list_installed() { dpkg-query -W -f '${binary:Package} ${db:Status-Status}\n' | sed -n 's/^\([^: ]*\)[^ ]* installed$/\1/p'; }
 installed=$(list_installed)

@@ -80,7 +80,6 @@ prepare_payments() {
 start_sandbox() {
   local provider=$1 directory=$2 listen=${CREMA_SANDBOX_LISTEN:-127.0.0.1:8090} program url said webhooks=()
   for url in "${@:3}"; do webhooks+=("--$provider-webhook" "$url/webhooks/$provider"); done
-  command -v go >/dev/null || "$payment_tools/install-deps.sh" sandbox
   program=$("$payment_tools/build-sandbox.sh")
   mkdir -p "$directory"
   (

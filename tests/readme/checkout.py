@@ -35,7 +35,7 @@ class Checkout(Terminal):
             (directory / "build/release" / program.name).symlink_to(program.resolve())
         for folder in ("config", "docs", "examples"):
             (directory / folder).symlink_to(REPOSITORY / folder)
-        built = {"install-deps.sh": "", "build.sh": "", "build-sandbox.sh": f"echo '{sandbox.program()}'"}
+        built = {"install-deps.sh": "", "build.sh": "", "build-sandbox.sh": f"echo '{sandbox.PROGRAM}'"}
         for script in (REPOSITORY / "run.sh", *REPOSITORY.glob("tools/*.sh")):
             copy = directory / script.relative_to(REPOSITORY)
             copy.write_text(f"#!/bin/sh\n{built[script.name]}\n" if script.name in built else self.here(script.read_text(encoding="utf-8")), encoding="utf-8")

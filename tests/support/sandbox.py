@@ -7,15 +7,11 @@ import threading
 
 import requests
 
-from crema import ANSWER_DEADLINE_S, REPOSITORY, free_port, wait_until
+from crema import ANSWER_DEADLINE_S, BINARY, free_port, wait_until
 
+PROGRAM = BINARY.with_name("crema-sandbox")
 PROVIDERS = ["stripe", "toss"]
 STRIPE_KEY, STRIPE_WEBHOOK_SECRET, TOSS_KEY, KAKAO_KEY = "sk_test_sandbox", "whsec_sandbox", "test_sk_sandbox", "kakao_sandbox"
-
-
-@functools.cache
-def program():
-    return subprocess.run([REPOSITORY / "tools" / "build-sandbox.sh"], stdout=subprocess.PIPE, text=True, check=True, timeout=300).stdout.strip()
 
 
 class Sandbox:
@@ -29,7 +25,7 @@ class Sandbox:
         self.process, self._local = None, threading.local()
 
     def __enter__(self):
-        self.process = subprocess.Popen([program(), "--listen", f"127.0.0.1:{self.port}", *map(str, self.arguments)], stdout=subprocess.PIPE)
+        self.process = subprocess.Popen([PROGRAM, "--listen", f"127.0.0.1:{self.port}", *map(str, self.arguments)], stdout=subprocess.PIPE)
         assert self.process.stdout.readline(), "the sandbox did not start"
         return self
 

@@ -1,4 +1,4 @@
-// The base of the fake Stripe and the fake Toss, with the people who act there at random: customers at the payment pages, and the merchant
+// An account of ../providers in a simulation, with the people who act there at random: customers at the payment pages, and the merchant
 // in the dashboard. The fakes speak HTTP only, so the real requests, readers and signature checks run.
 #pragma once
 
@@ -6,13 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <crema/testing/fake_service.hpp>
 #include "app/testkit/payments/ledger_audit.hpp"
+#include "app/testkit/providers/provider_account.hpp"
 #include "app/testkit/sim/workload.hpp"
 
 namespace crema::sim {
@@ -25,8 +24,9 @@ std::map<std::string, std::vector<setting_value>> payment_settings();
 std::unique_ptr<testing::fake_service> make_fake_stripe(testing::service_environment& world, merchant_records merchant);
 std::unique_ptr<testing::fake_service> make_fake_toss(testing::service_environment& world, merchant_records merchant);
 
-class fake_provider : public testing::fake_service {
+class fake_provider : public testing::fake_service, protected account_environment {
  public:
+  http_response handle(const http_request& r) final;
   /// From the first quiet day on, only the system moves money, and no refund fails. On the second, the manager resolves all open items.
   void begin_quiet_day() final;
   void end_quiet_day(const testing::system_data& now) const final;
@@ -35,22 +35,12 @@ class fake_provider : public testing::fake_service {
  protected:
   using refund_state = ledger_refund_state;
   using movement_type = ledger_movement::type;
+  using page_action = provider_account::page_action;
 
   fake_provider(testing::service_environment& world, merchant_records merchant);
 
-  /// Adds it to the ledger. Its customer comes once the system shows its page.
-  ledger_payment& open(ledger_payment p);
-  /// Null: there is none.
-  ledger_payment* find(std::string_view id);
-  void take_money(ledger_payment& p);
-  /// Most succeed at once. Some are pending first, and some fail, also after they have succeeded if `refunds_fail_late_`.
-  ledger_refund& refund(ledger_payment& p, std::int64_t amount, std::string note);
-  /// Call it before the system is told the payment's refunds.
-  void begin_reading_refunds(ledger_payment& p);
-  /// Call it for each request of a refund, even one that is refused.
-  void note_refund_request(ledger_payment& p) const;
-  /// Changes the balance. A payout follows.
-  void move(ledger_movement m);
+  /// The constructor of a subclass calls it with its account.
+  void attach(provider_account& account);
   /// The manager may see to an open item of this payment, sooner or later.
   void alert_manager(const ledger_payment& p);
   bool is_quiet() const { return quiet_days_begun_ > 0; }
@@ -59,23 +49,28 @@ class fake_provider : public testing::fake_service {
   /// Mostly within a second, so that it meets faults; sometimes up to `longest`.
   std::chrono::milliseconds some_time(std::chrono::milliseconds longest);
 
-  static http_response json_response(unsigned status, const nlohmann::json& body);
-  /// Reads "2021-02-25T04:00:00" as UTC; what follows is ignored. Throws std::invalid_argument.
-  static timestamp parse_time(const std::string& text);
-
   /// The customer submits the page of an open payment.
   virtual void submit(ledger_payment& p) = 0;
-  virtual void on_paid(ledger_payment& p) = 0;
-  /// Of a payout that is made now. Each is used once.
-  virtual std::string payout_id() const = 0;
+  virtual void on_charged(ledger_payment& /*payment*/) {}
   virtual void on_paid_out(const ledger_movement& /*payout*/) {}
-  virtual void on_refund_changed(ledger_payment& p, const ledger_refund& r) = 0;
 
   testing::service_environment& world_;
-  provider_ledger ledger_;
   bool refunds_fail_late_ = false;
 
  private:
+  timestamp now() const final { return world_.now(); }
+  void after(std::chrono::milliseconds delay, std::function<void()> action) final { world_.after(delay, std::move(action)); }
+  void send_webhook(const std::string& event_type, std::string body) final;
+  bool allows_refund(ledger_payment& p) final;
+  /// Most succeed at once. Some are pending first, and some fail, also after they have succeeded if `refunds_fail_late_`.
+  void process_refund(ledger_payment& p, ledger_refund& r) final;
+  /// Its customer comes once the system shows its page.
+  void on_opened(ledger_payment& p) final { await_page(p, 0); }
+  void on_paid(ledger_payment& p) final;
+  /// A payout follows.
+  void on_moved(const ledger_movement& m) final;
+  void before_refunds_are_read(ledger_payment& p) final;
+
   void await_page(ledger_payment& p, int tries);
   void arrive_at_page(ledger_payment& p, timestamp merchant_expiry);
   void settle_refund(ledger_payment& p, ledger_refund& r, refund_state to);
@@ -87,7 +82,7 @@ class fake_provider : public testing::fake_service {
 
   const merchant_records merchant_;
   fake_manager manager_;
-  std::uint64_t refunds_ = 0;
+  provider_account* account_ = nullptr;
   int quiet_days_begun_ = 0;
   bool is_payout_planned_ = false;
 };

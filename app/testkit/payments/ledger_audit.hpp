@@ -9,7 +9,7 @@
 
 #include <crema/testing/system_data.hpp>
 #include "app/testkit/payments/fake_manager.hpp"
-#include "app/testkit/payments/provider_ledger.hpp"
+#include "app/testkit/providers/provider_ledger.hpp"
 
 namespace crema::sim {
 

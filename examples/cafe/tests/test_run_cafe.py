@@ -10,13 +10,13 @@ import requests
 
 from crema import CAFE, REPOSITORY, Node, all_rows, free_port, run, wait_until
 from paying_shop import PayingShop
-from sandbox import Sandbox, program
+from sandbox import PROGRAM, Sandbox
 
 
 @pytest.fixture
 def run_sh(tmp_path):
     """Starts run.sh in a checkout that installs and builds nothing, each time in a process group of its own, as a shell does."""
-    scripts = {"tools/install-deps.sh": "", "tools/build.sh": '[ "$*" = "release cafe" ]', "tools/build-sandbox.sh": f"echo {program()}"}
+    scripts = {"tools/install-deps.sh": "", "tools/build.sh": '[ "$*" = "release cafe" ]', "tools/build-sandbox.sh": f"echo {PROGRAM}"}
     for name in ["run.sh", "tools/with-payments.sh", "tools/require-free.sh", "tools/may-enable-faults.sh", "tools/print-cafe-commands.sh",
                  "examples", "build/release/cafe", *scripts]:
         file = tmp_path / name

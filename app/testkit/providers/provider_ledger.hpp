@@ -1,30 +1,37 @@
 // What has really happened at a fake provider. The checks compare the system with it, so it uses nothing of modules/payments.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include <crema/record.hpp>
 
 namespace crema::sim {
 
+struct ledger_movement;
+using ledger_metadata = std::map<std::string, std::string>;
+
 enum class ledger_refund_state : std::uint8_t { pending, succeeded, failed };
 struct ledger_refund {
-  std::string id;
+  std::string id = {};
   std::int64_t amount = 0;
-  std::string note;  ///< what the system sent with it; empty: it was made in the provider's dashboard
-  timestamp created;
+  std::string note = {};  ///< what the system sent with it; empty: it was made in the provider's dashboard
+  timestamp created = {};
   ledger_refund_state state = ledger_refund_state::pending;
+  std::int64_t tax_free = 0;
+  ledger_metadata metadata = {};
 
   /// A pending refund counts as made.
   std::int64_t returned() const { return state == ledger_refund_state::failed ? 0 : amount; }
 };
 
 /// An inquiry moves no money. It is closed, or becomes a chargeback, which is won or lost.
-enum class ledger_dispute_state : std::uint8_t { inquiry, closed, chargeback, won, lost };
+enum class ledger_dispute_state : std::uint8_t { inquiry, closed, chargeback, won, lost, under_review };
 struct ledger_dispute {
   std::int64_t amount = 0;
   timestamp created, respond_by;
@@ -32,30 +39,36 @@ struct ledger_dispute {
   std::int64_t returned = 0;  ///< of a dispute that is lost, but partly won
 };
 
-/// Confirming: the customer has done everything, and no money has moved yet.
-enum class payment_state : std::uint8_t { open, confirming, paid, declined, expired };
+/// Authorized: the customer has approved, and the merchant has not confirmed. Processing: the outcome comes later.
+enum class payment_state : std::uint8_t { open, authorized, processing, paid, declined, expired };
 /// One payment session and its outcome.
 struct ledger_payment {
-  std::string id, payment_id, reference, currency;
-  std::int64_t amount = 0;
-  std::string success_url, cancel_url;
-  timestamp created = {}, paid_at = {};
+  std::string id = {}, payment_id = {}, reference = {}, currency = {};
+  std::int64_t amount = 0, tax_free = 0;
+  std::string description = {}, page_url = {}, success_url = {}, cancel_url = {};
+  ledger_metadata metadata = {}, intent_metadata = {};
+  bool is_live = false;
+  timestamp created = {}, paid_at = {}, expires_at = {};
   payment_state state = payment_state::open;
   std::deque<ledger_refund> refunds = {};
   std::optional<ledger_dispute> dispute = {};
+  std::vector<ledger_movement*> movements = {};
+  bool was_tried = false;             ///< the customer has submitted its page
+  bool is_removed = false;            ///< the provider no longer shows it
   bool was_read_untouched = false;    ///< the system has read its refunds while none from the dashboard was among them
   bool was_refunded_blindly = false;  ///< the system has asked for a refund before that, and without the manager
 
-  std::string page() const { return "https://provider.example/pay/" + id; }
+  std::int64_t charged() const { return state == payment_state::paid ? amount : 0; }
   std::int64_t refundable() const {
-    auto left = state == payment_state::paid ? amount : 0;
+    auto left = charged();
     for (const auto& r : refunds) left -= r.returned();
     return left;
   }
   std::int64_t charged_back() const {
-    return dispute && (dispute->state == ledger_dispute_state::chargeback || dispute->state == ledger_dispute_state::lost)
-               ? dispute->amount - dispute->returned
-               : 0;
+    using is = ledger_dispute_state;
+    const bool is_withdrawn =
+        dispute && (dispute->state == is::chargeback || dispute->state == is::under_review || dispute->state == is::lost);
+    return is_withdrawn ? dispute->amount - dispute->returned : 0;
   }
   /// Before fees.
   std::int64_t net() const { return refundable() - charged_back(); }
@@ -72,16 +85,20 @@ struct ledger_movement {
   std::string id = {}, payout_id = {};  ///< no payout_id: it is not paid out yet
   timestamp created = {};
   const ledger_movement* failed_payout = nullptr;
+  std::string currency = {};
+  double exchange_rate = 0;  ///< 0: the provider states none
+  std::int64_t missing = 0;  ///< of a payout that is less than its parts
+
+  bool is_removed() const { return payment != nullptr && payment->is_removed; }
 };
 
 /// Oldest first.
 struct provider_ledger {
   std::deque<ledger_payment> payments;
   std::deque<ledger_movement> movements;
+  std::set<std::string> failed_payouts;
 
-  bool has_failed(const ledger_movement& payout) const {
-    return std::ranges::count(movements, &payout, &ledger_movement::failed_payout) > 0;
-  }
+  bool has_failed(const ledger_movement& payout) const { return failed_payouts.contains(payout.payout_id); }
 };
 
 }  // namespace crema::sim

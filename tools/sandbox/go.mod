@@ -1,3 +1,0 @@
-module crema/tools/sandbox
-
-go 1.19
