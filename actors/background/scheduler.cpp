@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::int64_t missed_after_ms = 60'000;
 constexpr std::int64_t look_at_clock_every_ms = 10'000;  // so that a jump of the clock is noticed before a due time counts as missed
-constexpr std::int64_t mark_ahead_max_ms = 24 * 3600 * 1000;
+constexpr std::int64_t mark_ahead_max_ms = 24L * 3600 * 1000;
 
 struct marks_on_disk {};
 struct look_at_clock {};

@@ -48,9 +48,8 @@ tally workload::run(int customers, std::chrono::milliseconds pause_max, const st
             << std::endl;
   tally_ = {};
   const auto start = steady_clock::now();
-  std::vector<std::jthread> threads;
-  for (int i = 0; i < customers; ++i)
-    threads.emplace_back([this, pause_max](const std::stop_token& stop) { run_customer(stop, pause_max); });
+  std::vector<std::jthread> threads(static_cast<std::size_t>(customers));
+  for (auto& thread : threads) thread = std::jthread([this, pause_max](const std::stop_token& stop) { run_customer(stop, pause_max); });
   threads.emplace_back([this, start](const std::stop_token& stop) {
     while (pause(stop, progress_period)) print_progress(steady_clock::now() - start, so_far());
   });
@@ -134,6 +133,7 @@ std::vector<steady_clock::time_point> workload::write_off_missing() {
   for (const auto id : stored_ids()) missing.erase(id);
   lost_ += std::erase_if(accepted_ids_, [&](std::uint64_t id) { return missing.contains(id); });
   std::vector<steady_clock::time_point> times;
+  times.reserve(missing.size());
   for (const auto& [id, at] : missing) times.push_back(at);
   std::ranges::sort(times);
   return times;

@@ -254,6 +254,7 @@ void running_node::make_server() {
     std::ranges::find(all, prefix, &commands::served_system::prefix)->single_backups->start(into, std::move(done));
   };
   std::vector<http::mounted> mounts;
+  mounts.reserve(all.size());
   for (auto& s : all) mounts.push_back({s.prefix, &s.runs->facade(), &s.traces, &s.recent_metrics, &*topics_, webhook_dependencies_of(s)});
   server_.emplace(facade_settings_of(options_.settings, settings_, keys_.get()), mounts, metrics_,
                   issuer_ ? issuer_->to_issuer() : http::issuer_transport());

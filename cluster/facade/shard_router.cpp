@@ -77,11 +77,13 @@ bool is_found(const value& row, const finder_declaration& finder, const std::vec
 // A node's overall role is its highest role in any shard.
 int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : role == "follower" ? 2 : role == "learner" ? 1 : 0; }
 
+bool is_leaderless(const nlohmann::json& shard) { return shard.at("leader") == nlohmann::json(""); }
+
 // Shards without a leader come first. All shards report the same node problems.
 std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
   std::vector<std::string> all;
   for (const auto& shard : shards)
-    if (shard.at("leader") == "") all.push_back(shard.at("problems").at(0));
+    if (is_leaderless(shard)) all.push_back(shard.at("problems").at(0));
   for (const auto& shard : shards)
     for (const auto& problem : shard.at("problems"))
       if (std::ranges::count(all, problem.get<std::string>()) == 0) all.push_back(problem);
@@ -94,8 +96,7 @@ nlohmann::json nodes_of_shards(const std::vector<nlohmann::json>& shards) {
   for (const bool has_leader : {true, false})
     for (const auto& shard : shards)
       for (const auto& node : shard.at("nodes"))
-        if ((shard.at("leader") != "") == has_leader)
-          by_name.try_emplace(node.at("node"), node).first->second.insert(node.begin(), node.end());
+        if (is_leaderless(shard) != has_leader) by_name.try_emplace(node.at("node"), node).first->second.insert(node.begin(), node.end());
   auto all = nlohmann::json::array();
   for (auto& [name, node] : by_name) all.push_back(std::move(node));
   return all;
@@ -453,7 +454,7 @@ nlohmann::json shard_router::cluster_status() const {
     for (const auto context : contexts) shown["contexts"].push_back(system().contexts[context].name);
     for (auto shard = own.first; shard < own.end(); ++shard) {
       shown["shards"].push_back(shard);
-      if (is_down(shard) || of_each[shard].at("leader") == "") all["status"] = shown["status"] = "DOWN";
+      if (is_down(shard) || is_leaderless(of_each[shard])) all["status"] = shown["status"] = "DOWN";
     }
     for (auto& node : all["nodes"])
       if (node.value("microservice", "") == first.stored_name) {

@@ -13,7 +13,7 @@ namespace {
 
 using movement_step = step<account_movement>;
 
-constexpr std::int64_t itemized_within_ms = 7 * 24 * 3'600'000;
+constexpr std::int64_t itemized_within_ms = 7L * 24 * 3'600'000;
 
 bool lacks_parts(const account_movement& s) { return s.is_itemized && !s.breakdown; }
 

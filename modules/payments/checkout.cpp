@@ -19,7 +19,7 @@ using std::chrono::milliseconds;
 using by = statement_source;
 
 constexpr char expiry_timer[] = "expiry", poll_timer[] = "poll";
-constexpr std::int64_t poll_ms_max = 6 * 3'600'000;
+constexpr std::int64_t poll_ms_max = 6L * 3'600'000;
 constexpr std::int64_t renewal_ms_min = 250;  // doubles with each attempt
 constexpr milliseconds confirm_pause{3000};
 

@@ -34,7 +34,7 @@ void declare_settings(system_builder& s, std::string return_path) {
   s.setting({return_path_setting, std::move(return_path),
              "The page to which a customer returns from the provider. {number} is the checkout's number.", 1, 255});
   // Stripe's sessions live for at most 24 hours, and stripe.cpp adds a margin.
-  s.setting({expiry_setting, std::int64_t{900'000}, "How long a customer has to pay.", 1000, 22 * 3'600'000});
+  s.setting({expiry_setting, std::int64_t{900'000}, "How long a customer has to pay.", 1000, 22L * 3'600'000});
   // Toss requires the confirm within 10 minutes.
   s.setting({poll_setting, std::int64_t{60'000}, "How often an open checkout asks its provider, in case a webhook is lost.", 100, 300'000});
 }

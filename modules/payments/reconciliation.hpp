@@ -13,7 +13,7 @@
 
 namespace crema::payments {
 
-inline constexpr std::int64_t day_ms = 24 * 3'600'000;
+inline constexpr std::int64_t day_ms = 24L * 3'600'000;
 /// A run lists this much of the time before the last completed one: a provider may list a movement late.
 inline constexpr std::int64_t overlap_ms = 2 * day_ms;
 

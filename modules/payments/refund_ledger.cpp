@@ -7,7 +7,7 @@ namespace crema::payments {
 namespace {
 
 // A provider may complete a request after its error, but not after it has forgotten the request's key.
-constexpr std::int64_t completes_within_ms = 24 * 3'600'000;
+constexpr std::int64_t completes_within_ms = 24L * 3'600'000;
 
 // Our key counts only until the provider has named the refund: it may carry out one request twice.
 bool is_same_refund(const refund_entry& a, const refund_entry& b) {

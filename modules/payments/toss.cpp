@@ -34,7 +34,7 @@ constexpr std::array<std::string_view, 6> open_errors{"PROVIDER_ERROR",
 // Of a confirm: the merchant's contract is the cause, not the card.
 constexpr std::array<std::string_view, 3> merchant_errors{"INVALID_UNREGISTERED_SUBMALL", "NOT_REGISTERED_BUSINESS",
                                                           "NOT_FOUND_TERMINAL_ID"};
-constexpr std::int64_t approves_within_ms = 15 * 60'000;  // ten minutes, and a margin
+constexpr std::int64_t approves_within_ms = 15L * 60'000;  // ten minutes, and a margin
 
 http_request post(std::string path, const json& body, const call_context& x) {
   return {"POST",
@@ -236,7 +236,7 @@ void declare_refunds(service_builder& service) {
   }).only_reads();
 }
 
-constexpr std::int64_t korea_offset_ms = 9 * 3'600'000;  // there is no daylight saving time
+constexpr std::int64_t korea_offset_ms = 9L * 3'600'000;  // there is no daylight saving time
 
 // "2026-01-31T09:00:00", in Korea.
 std::string korean_time(std::int64_t utc_ms) {

@@ -19,6 +19,7 @@ std::vector<stored_history> histories_in(const std::vector<std::string>& keys) {
   for (const auto& key : keys)
     if (const auto at = key.rfind(shard_directory_prefix); at != std::string::npos) folders.insert(key.substr(0, at));
   std::vector<stored_history> all;
+  all.reserve(folders.size());
   for (const auto& folder : folders) all.emplace_back(keys, folder);
   const auto has_had_base = [](const backup_catalog& shard) {
     return shard.restorable_since_ms() != std::numeric_limits<std::uint64_t>::max();

@@ -280,7 +280,7 @@ class page_reader {
       const auto id = tail_number(at.key());
       const auto bytes = bytes_of_row(path, at, id);
       if (!bytes) return true;
-      if (probe && !matches(probe->read(id, *bytes))) {
+      if (probe && !matches(probe->read(id, *bytes))) {  // NOLINT(bugprone-branch-clone): this avoids decoding the row
         ++passed_over;
       } else if (auto row = decode_row(*resource_.row, id, *bytes); matches(row) && is_ahead(row)) {
         ties.push_back(std::move(row));

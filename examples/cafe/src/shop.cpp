@@ -9,7 +9,7 @@ namespace cafe {
 
 namespace {
 
-constexpr std::int64_t minute_ms = 60'000, day_minutes = 24 * 60, week_minutes = 7 * day_minutes;
+constexpr std::int64_t minute_ms = 60'000, day_minutes = 24L * 60, week_minutes = 7 * day_minutes;
 
 std::int64_t minutes_of(const std::string& time_of_day) { return std::stol(time_of_day) * 60 + std::stol(time_of_day.substr(3)); }
 

@@ -37,7 +37,7 @@ std::string advice(storage_errc code) {
     case storage_errc::corrupt: return "restore a backup, or fetch the data from a replica";
     case storage_errc::format: return with_program_name("point crema at a directory that it made, or use the version that made it");
     case storage_errc::stopped:
-    case storage_errc::expired: return "try again";
+    case storage_errc::expired:
     case storage_errc::outdated: return "try again";
     case storage_errc::unsupported: return "stay within the store's limits, or raise them";
   }
