@@ -188,7 +188,8 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     if (const auto l = g.partition_claims.find({r.of->key, r.partition});
         l != g.partition_claims.end() && l->second.number == r.claim_number)
       g.partition_claims.erase(l);
-    if (r.next <= committed) return at.groups().confirm(report_to(done));
+    // A first receipt is stored even without events. An unused group is forgotten, and would begin with the same partition again.
+    if (r.next <= committed && g.committed(*r.of, r.partition) != nullptr) return at.groups().confirm(report_to(done));
     at.groups().commit(group_name, {{r.of, r.partition, committed_offset{r.next, {}}}}, report_to(done));
   };
   r.next <= at.end_of(*r.of, r.partition) ? commit(true) : at.await_linearizable(commit);
