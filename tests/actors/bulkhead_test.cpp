@@ -171,7 +171,7 @@ TEST_CASE("bulkhead: given a queue of new requests, then the ask of a request th
   bulkhead_node n(gated(milliseconds(100), 1, 10));
   const auto running = transfer_of_a_new_account(n, "a"), queued = transfer_of_a_new_account(n, "b");
   auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery::ask{});
-  message->to = {0, 100, {}};
+  message->to = {0, ++n.shared().contexts[0].last_id, {}};
   message->payload = value::of(transfer{1, "t", "c"});
   n.shared().dispatcher.deliver(std::move(message));  // an account that was itself asked now asks a ledger
   n.run_until_idle();

@@ -63,6 +63,7 @@ TEST_CASE("calls: a call leaves only when its record is durable") {
 
 TEST_CASE("calls: a partner's call is sent only if its caller's chain is confirmed") {
   shipping_node n;
+  n.shared().contexts[0].last_id = 2;  // a basket asks the parcel with its number, which must be allocated
   CHECK(n.ask("basket", {}, compose<ship_basket>(label{"regret"})).refused);
   n.wait(5s);
   CHECK(n.carrier->requests.empty());

@@ -32,6 +32,7 @@ figures beside_accounts(bool that_fail) {
   s.active_max = 2 * arrivals;
   stepped_node n(test_system(), s);
   n.run_until_idle();
+  n.shared().contexts[2].last_id = arrivals;  // the lower numbers are those of the accounts' shadows
   if (that_fail) REQUIRE(n.node().add_fault({{"target", "account"}, {"kind", "throw"}}));
   n.run_until_idle();
 

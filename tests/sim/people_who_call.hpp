@@ -1,7 +1,7 @@
 // The system of shards.hpp. It has no placement, so its asks, messages, book and view all cross shards.
 //
 // A person calls a peer, who hears it and thanks the caller. Before that, the call is charged to two lines at once, and each line asks an
-// exchange to connect it. The second line refuses every seventh call.
+// exchange to connect it. The second line refuses every seventh call. Peer 0 is the caller.
 #pragma once
 
 #include <crema/system_builder.hpp>
@@ -60,7 +60,7 @@ inline result<outcome> decide(const person&, const call& c, const given& g) {
     return ask(use).undone_by<refund>(use);
   };
   if (g.replies.empty()) return ask_all(on(0), on(1));
-  return record_event<called>(c);
+  return record_event<called>(c, peer{c.peer != 0 ? c.peer : g.number()});
 }
 inline result<outcome> decide(const person&, const hear& c, const given&) { return record_event<heard>(c); }
 inline result<outcome> decide(const person&, const thank& c, const given&) { return record_event<thanked>(c); }

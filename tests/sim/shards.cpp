@@ -426,18 +426,18 @@ class world {
 
   shard_id some_shard() { return static_cast<shard_id>(random_.below(plan_.shards)); }
 
-  // A person calls another one: a new one, or one who has called before.
+  // A person calls one who has called before. The first ones call themselves.
   void perhaps_ask() {
     if (!random_.one_in(plan_.nodes > 1 ? 50 : 25)) return;
     const auto number = ++calls_;
     ++out_.calls;
-    const auto whom = people_.empty() ? 1U + some_shard() : people_[random_.below(people_.size())];
+    const auto whom = people_.empty() ? 0 : people_[random_.below(people_.size())];
     command_request r;
     if (people_.size() >= std::size_t{2} * plan_.shards) r.id = people_[random_.below(people_.size())];
     r.command = value::of(compose<call>(peer{static_cast<std::int64_t>(whom)}, serial{static_cast<std::int64_t>(number)}));
     site_->ask(std::move(r), [this, number, whom](const command_response& a) {
       if (a.refused) return;
-      answered_[{a.resource.id, whom}].push_back({static_cast<std::int64_t>(number), 0});
+      answered_[{a.resource.id, whom != 0 ? whom : a.resource.id}].push_back({static_cast<std::int64_t>(number), 0});
       if (a.resource.version == 1) people_.push_back(a.resource.id);
     });
   }

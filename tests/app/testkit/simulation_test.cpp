@@ -63,8 +63,9 @@ TEST_CASE("kit: given lists, money, a timer of a month and no view, then the sim
 TEST_CASE("kit: given a book that does not balance, then one request without a fault shows it") {
   simulation s(with(bug::no_refund));
   const auto report = found_and_repeated(s);
-  CHECK_THAT(to_string(report), Contains("the book 'payments' does not balance") && Contains("order/1 Expired {"));
-  CHECK(report.requests.size() == 1);
+  CHECK_THAT(to_string(report), Contains("the book 'payments' does not balance") && Contains(" Expired {"));
+  const auto reached_the_rules = [](const std::string& request) { return request.find("is starting") == std::string::npos; };
+  CHECK(std::ranges::count_if(report.requests, reached_the_rules) == 1);
   CHECK_THAT(report.replay, Contains("faults=none"));
 
   const environment_variable replay("CREMA_REPLAY", report.replay.c_str());

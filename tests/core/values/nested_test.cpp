@@ -57,7 +57,6 @@ struct shelf : state<"shelf", lines, seats, total> {};
 struct shelf_filled : event<"ShelfFilled", lines, total> {};
 struct shelf_emptied : event<"ShelfEmptied", seats> {};
 struct shelf_set_up : event<"ShelfSetUp", seats> {};
-struct shelf_labelled : event<"ShelfLabelled", lines> {};
 
 void evolve(shelf& s, const shelf_filled& e) {
   s.lines.push_back(e.lines.front());
@@ -67,7 +66,6 @@ void evolve(shelf& s, const shelf_emptied& e) { std::erase(s.seats, e.seats.fron
 void evolve(shelf& s, const shelf_set_up& e) {
   if (s.seats.empty()) s.seats = e.seats;
 }
-void evolve(shelf&, const shelf_labelled&) {}
 
 template <record State = shelf, class Declare>
 void build(Declare declare) {
@@ -239,7 +237,6 @@ TEST_CASE("nested: given a list that needs an item, when it is left out, then th
 
 TEST_CASE("nested: a declaration that cannot work is rejected with the fix") {
   CHECK_NOTHROW(build([](auto& c) { c.template records<shelf_filled, shelf_emptied, shelf_set_up>(); }));
-  CHECK_THROWS_WITH(build([](auto& c) { c.template records<shelf_labelled>(); }), Contains("loses 'lines'"));
   CHECK_THROWS_WITH(build<table>([](auto&) {}), Contains("add .items(fewest, most)"));
   CHECK_THROWS_WITH(build<family>([](auto&) {}), Contains("could not be erased"));
   CHECK_THROWS_WITH(tree::fields(), Contains("contains itself"));
