@@ -24,9 +24,6 @@ counted_books::counted_books(const locator& locations, const type_catalog& types
       sums_(locations.system, locations.settings.books_open_max),
       log_(types, 1),
       peers_(storage::book_peers(locations.system, locations.settings.place)) {
-  log_.skip_damage([](const std::exception& e) {
-    telemetry::log(telemetry::level::error, "the books skip unreadable events", {{"error", e.what()}});
-  });
   if (!peers_.empty()) {
     digest_ = storage::checksum(sums_.names(), 0);
     peers_[shard_].has_more = false;
@@ -203,7 +200,7 @@ std::optional<journal_piece> counted_books::serve(shard_id to, const journal_req
   }
   const auto now = store_.read();
   storage::journal_follower log(types_, request.position);
-  log.skip_damage([](const std::exception&) {});  // it was reported when it was counted
+  log.skip_damage([](const std::exception&) {});  // the other shard's book then lacks these amounts
   auto left = counted_records_per_turn;
   const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
     if (left-- == 0) return false;
