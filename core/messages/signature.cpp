@@ -2,19 +2,37 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
+#include <memory>
 #include <stdexcept>
 
 #include "core/base/text/text.hpp"
 
 namespace crema {
 
+namespace {
+
+using mac_context = std::unique_ptr<EVP_MAC_CTX, decltype(&EVP_MAC_CTX_free)>;
+
+// Null on failure.
+mac_context make_hmac_sha256() {
+  const std::unique_ptr<EVP_MAC, decltype(&EVP_MAC_free)> hmac(EVP_MAC_fetch(nullptr, "HMAC", nullptr), EVP_MAC_free);
+  mac_context context(hmac ? EVP_MAC_CTX_new(hmac.get()) : nullptr, EVP_MAC_CTX_free);
+  char digest[] = "SHA256";
+  const OSSL_PARAM parameters[] = {OSSL_PARAM_construct_utf8_string("digest", digest, 0), OSSL_PARAM_construct_end()};
+  if (context && EVP_MAC_CTX_set_params(context.get(), parameters) != 1) context.reset();
+  return context;
+}
+
+}  // namespace
+
 std::string hmac_sha256_hex(std::string_view key, std::string_view message) {
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
+  thread_local const auto context = make_hmac_sha256();  // looking the algorithms up takes longer than signing a webhook
   // OpenSSL reads a null key as "the previous one".
-  if (HMAC(EVP_sha256(), key.empty() ? "" : key.data(), static_cast<int>(key.size()),
-           reinterpret_cast<const unsigned char*>(message.data()), message.size(), digest, &size) == nullptr)
+  const auto bytes = [](std::string_view text) { return reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data()); };
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  std::size_t size = 0;
+  if (!context || EVP_MAC_init(context.get(), bytes(key), key.size(), nullptr) != 1 ||
+      EVP_MAC_update(context.get(), bytes(message), message.size()) != 1 || EVP_MAC_final(context.get(), digest, &size, sizeof digest) != 1)
     throw std::runtime_error("OpenSSL cannot compute HMAC-SHA256");
   return to_hex({reinterpret_cast<const char*>(digest), size});
 }

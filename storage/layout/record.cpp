@@ -455,7 +455,8 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
 }
 
 void encode_body(const journal_record& r, wire::writer& out, const type_catalog& types) {
-  out.reserve(512);
+  const auto has_request = [](const stored_message& m) { return static_cast<bool>(m.call); };
+  out.reserve(std::ranges::any_of(r.held ? r.held->messages : r.messages, has_request) ? 2048 : 512);
   const auto own = bearer_of(r);
   unsigned flags = differences(own, {r.subject, r.subject, no_trace, no_principal});
   if (r.compensating) flags |= is_compensating;
