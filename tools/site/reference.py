@@ -101,7 +101,7 @@ def settings():
             default = s["default"] if isinstance(s["default"], str) else json.dumps(s["default"])
             yield f"### {s['name']} {{#{s['name']}}}\n\n{escaped(s['meaning'])}\n"
             yield f"- Default: {f'`{default}`' if default else 'empty'}\n- Values: {escaped(s['bounds'])}\n- Environment: `{s['environment']}`"
-            yield "- It is a [secret](../docs/settings.md#secrets).\n" * s["secret"] + "- It is fixed when the data is created.\n" * s["fixedAtCreation"]
+            yield "- It is a [secret](../docs/settings.md#secrets).\n" * s["secret"]
 
 
 def metrics(get):

@@ -14,7 +14,6 @@ const setting = (name: string, more: Partial<Setting> = {}): Setting => ({
   environment: "",
   secret: false,
   restart: true,
-  fixedAtCreation: false,
   ...more,
 });
 const all = [

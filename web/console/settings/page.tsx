@@ -43,7 +43,7 @@ function Origin({ setting }: { setting: Setting }) {
 }
 
 function Row({ setting }: { setting: Setting }) {
-  const { name, meaning, bounds, environment, fixedAtCreation, value } = setting;
+  const { name, meaning, bounds, environment, value } = setting;
   return (
     <tr>
       <th scope="row">
@@ -58,10 +58,7 @@ function Row({ setting }: { setting: Setting }) {
       <td data-label={say("origin")}>
         <Origin setting={setting} />
       </td>
-      <td data-label={say("bounds")}>
-        {bounds}
-        {fixedAtCreation && <small>{say("fixed")}</small>}
-      </td>
+      <td data-label={say("bounds")}>{bounds}</td>
       <td data-label={say("meaning")} lang="en">
         {meaning}
       </td>

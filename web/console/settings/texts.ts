@@ -21,5 +21,4 @@ export const say = texts({
   default: ["default", "기본값"],
   otherwise: ["default: {value}", "기본값: {value}"],
   empty: ["(empty)", "(비어 있음)"],
-  fixed: ["Fixed when the data directory is created.", "데이터 디렉터리를 만들 때 정해집니다."],
 });
