@@ -93,9 +93,8 @@ inline void apply(rows<report>& all, const taken& e, const event_meta&) {
   all.upsert(1, [&](report& r) { r.units += e.qty; });
 }
 
-/// `has_report`: a view without a placement.
-inline system_declaration declare(bool has_report = true) {
-  system_builder s(has_report ? "warehouse" : "depot");
+inline system_declaration declare() {
+  system_builder s("warehouse");
   s.context<order>("order", "order", "orders")
       .handles<place>()
       .records<placed>()
@@ -110,7 +109,7 @@ inline system_declaration declare(bool has_report = true) {
   s.book("units", "An order has the stock of all its lines.")
       .left("orders", adds<placed>([](const placed& e) { return units_of(e); }))
       .right("stocks", numbered_by(&order_id::order_id), adds<taken>(&product::qty), subtracts<returned>(&product::qty));
-  if (has_report) s.view<report>("order", "report", "reports").projects<placed, taken>();
+  s.view<report>("order", "report", "reports").projects<placed, taken>();  // without a placement
   return std::move(s).build();
 }
 
