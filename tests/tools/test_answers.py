@@ -37,7 +37,7 @@ def test_rows_satisfy_their_profile(sample, tmp_path):
 def parameters_for(sample, path, item):
     """Path and query parameters for a GET, taken from the node's data. None if there is no suitable data."""
     collection = path.split("/")[1]
-    if collection in sample.unused:
+    if collection in sample.unused or "{key}" in path:  # a key has the operation of its number
         return None
     row = sample.rows(collection)[0] if collection in sample.collections else {}
     values = {"id": id_of(row["_links"]["self"]["href"])} if row else {}

@@ -19,6 +19,7 @@ from paying_shop import PayingShop, quick
 from tools import resolved
 
 with_each_generator = pytest.mark.parametrize("generate", [oapi_codegen, hey_api, openapi_python_client])
+KEYS = {"shops": "shop", "guestQuotas": "guests", "reconciliations": "reconciliation", "paymentAccounts": "account"}
 
 
 def example(document, schema):
@@ -67,7 +68,7 @@ def call_the_rest(client, directory, empty=frozenset()):
         if name in client.statuses:
             continue
         row = rows.get(operation["tags"][0], {})
-        body, parameters = example_request(client, operation, row)
+        body, parameters = example_request(client, operation, {"key": KEYS.get(operation["tags"][0])} | row)
         parsed = client.call(name, body, **parameters)
         # This node has no cluster, dead letter or token issuer, and webhooks need a signature. Such calls get a documented error.
         may_be_refused = not row and (operation["method"] != "get" or operation["tags"][0] == "webhooks" or "404" in operation["responses"])
