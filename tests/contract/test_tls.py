@@ -217,7 +217,7 @@ def test_ten_thousand_idle_connections_keep_nobody_waiting(serve, certificates):
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     assert hard == resource.RLIM_INFINITY or hard > count + 200, f"this needs {count + 200} descriptors; the limit is {hard}"
     resource.setrlimit(resource.RLIMIT_NOFILE, (count + 200, hard))
-    node, caller = serve(**{"http.connectionsMax": count + 50, "http.keepAliveIdleMs": 600_000})
+    node, caller = serve(**{"http.connectionsMax": count + 50, "http.requestReadTimeoutMs": 600_000})  # limits idle time when crowded
     context = ssl.create_default_context(cafile=certificates / "authority.pem")
     context.maximum_version = ssl.TLSVersion.TLSv1_2  # session resumption is very cheap in this version
     known = None
