@@ -187,6 +187,8 @@ void shard_machine::take(input::peer_disconnected& l) {
 void shard_machine::take(input::send_failed& f) { replica_->agreement().report_unreachable(f.to); }
 
 void shard_machine::take(input::snapshot_arrived& s) {
+  // After a change of the leader, a second snapshot can replace the first before that is taken. The first report then takes the second.
+  if (!std::filesystem::exists(s.file)) return;
   const auto incoming = settings_.replica.directory / "incoming";
   storage::make_private_directories(incoming);
   storage::rename_durably(s.file, incoming / storage::data_file_name);

@@ -62,7 +62,15 @@ struct hosted_node {
     auto peer_connections = in_plain_text();
     p.listen = peer_connections.listen = address;
     p.env = make_system_environment();
-    p.connect = std::bind_front(open_transport, peer_connections, local_peer{"ours", "cafeteria", name, directory / "arriving"});
+    const local_peer self{"ours", "cafeteria", name, directory / "arriving"};
+    p.connect = [peer_connections, self](transport_events events, auto&&... rest) {
+      // Each snapshot is reported twice, as when those of two leaders arrive under one name before the host has taken the first.
+      events.file = [report = events.file](const std::string& node, const std::filesystem::path& file) {
+        report(node, file);
+        report(node, file);
+      };
+      return open_transport(peer_connections, self, std::move(events), rest...);
+    };
     node_settings named;
     p.node = named.node = name;
     p.fitness = std::make_shared<fitness_monitor>(named, p.env, time, metrics);
