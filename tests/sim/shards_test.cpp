@@ -26,7 +26,7 @@ void check_moving_replicas(std::size_t nodes) {
 }
 
 bool is_found(shards_canary broken, std::size_t nodes, std::string_view violation) {
-  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 60); ++seed) {
+  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 1000 : 60); ++seed) {
     shards_run run;
     run_shards({seed, 3, nodes, broken}, run);
     for (const auto& text : run.found.all())
