@@ -144,6 +144,7 @@ def test_the_cafe(paying_node, sandbox, tmp_path, generate):
         client.done("postPaymentAccounts", {})
         sell_at_the_counter(client)
         sell_online(client, PayingShop(node, sandbox))
+        create(node, "/orders", basket(paymentMethod="Counter"), GUEST | {"Cookie": None})  # stays unpaid, so that /guestQuotas has a row
         call_the_rest(client, tmp_path, empty={"nonSales"})  # only real money has them
         client.done("postActuatorErasures", {"subjects": ["phoneNumber=01012345678"]})
 
