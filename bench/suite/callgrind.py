@@ -20,9 +20,10 @@ JOURNAL, FLUSH, PEERS, REST = "journal thread", "flush", "Raft and peers", "the 
 TIMERS = "timers"  # not a stage: they fire by the second, so their cost depends on the speed of the machine
 STAGES = (HTTP, ENTITIES, MESSAGING, VIEWS, JOURNAL, FLUSH, PEERS, REST)
 # A thread belongs to the first stage whose function it has run.
-THREADS = {HTTP: re.compile(r"crema::http::session::"), JOURNAL: re.compile(r"crema::actors::journal::write"),
-           MESSAGING: re.compile(r"crema::actors::base_actor::resume"), PEERS: re.compile(r"crema::cluster::"),
-           TIMERS: re.compile(r"caf::detail::simple_actor_clock::")}
+THREADS = {HTTP: re.compile(r"crema::http::session::"), JOURNAL: re.compile(r"crema::actors::journal::step"),
+           MESSAGING: re.compile(r"crema::actors::base_actor::resume"),
+           TIMERS: re.compile(r"caf::detail::simple_actor_clock::|crema::process::worker_pool::supervise|.*sample_metrics\("),
+           PEERS: re.compile(r"crema::cluster::(?!standalone_node)")}
 # These functions, with all that they call, are taken out of their thread's stage.
 CALLS = {ENTITIES: re.compile(r"std::_Function_handler<bool \(caf::mailbox_element&\).*::entity::make_behavior.*::_M_invoke"),
          VIEWS: re.compile(r"std::_Function_handler<bool \(caf::mailbox_element&\).*::projector::make_behavior.*::_M_invoke"),
@@ -122,4 +123,6 @@ def read(directory, orders):
     count = by_stage([parse(file.read_text().splitlines()) for file in directory.glob("callgrind.out-*")], orders)
     if not count.total.instructions:
         raise MeasuredWrongly(f"Callgrind has written no counts to {directory}")
+    if count.stages[JOURNAL].instructions == 0 and count.stages[ENTITIES].instructions > 0:
+        raise MeasuredWrongly("no thread has written the journal: update THREADS in bench/suite/callgrind.py")
     return count

@@ -12,14 +12,14 @@ events: Ir Dr Dw I1mr D1mr D1mw ILmr DLmr DLmw
 
 fn=start_thread
 0 10 2 1
-cfn=crema::actors::journal::write(int)
+cfn=crema::actors::journal::step()
 calls=2 0
 0 590 9 9 1 8 8 1 5 3
 cfn=crema::storage::flush_to_store(crema::storage::store&)
 calls=1 0
 0 400 9 9 1 8 8 1 2
 
-fn=crema::actors::journal::write(int)
+fn=crema::actors::journal::step()
 cfn=operator new(unsigned long)
 calls=6 0
 0 60
@@ -37,7 +37,7 @@ TIMER_THREAD = ["events: Ir", "fn=start_thread", "cfn=caf::detail::simple_actor_
 def test_calls_have_their_inclusive_costs_and_an_allocation_counts_once():
     thread = parse(JOURNAL_THREAD)
     assert thread.total == Cost(1000, 10)
-    assert thread.inclusive["crema::actors::journal::write(int)"] == Cost(590, 8)
+    assert thread.inclusive["crema::actors::journal::step()"] == Cost(590, 8)
     assert thread.allocations == 6
 
 

@@ -50,7 +50,10 @@ def wait_for(node, collection, rows):
 
     def is_done():
         used_s.append(processor_s(node.process))
-        return len(used_s) > 2 and used_s[-1] - used_s[-2] < IDLE_S / 4 and crema.total(node, collection) == rows
+        if len(used_s) <= 2 or used_s[-1] - used_s[-2] >= IDLE_S / 4:
+            return False
+        answer = node.get(f"/{collection}?size=1")
+        return answer.status_code != 503 and answer.json()["page"]["totalElements"] == rows  # a follower may be too far behind to answer
 
     crema.wait_until(is_done, DEADLINE_S, f"{rows} {collection}", pause_s=IDLE_S)
 
@@ -189,7 +192,7 @@ def measure(bench):
     result = RowResult("count", [Metric(f"{name}: {what}", "", [now]) for name in record for what, now in record[name].items()])
     if bench.before:
         before = counted("before", plain_order, bench.before)
-        result.metrics += compare(record, to_record({"plain order": before}), "before", at_most(0.5))
+        result.metrics += compare(record, to_record({"plain order": before}), "before", at_most(RISE_MAX))
         counts = {"plain order before": before, **counts}
     result.notes = stage_table(counts)
     if bench.scale != 1 or bench.settings:
