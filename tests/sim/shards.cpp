@@ -217,7 +217,7 @@ class unreplicated_shards final : public shard_site {
     std::shared_ptr<storage::store> disk;
     std::shared_ptr<canary_disk> sick;  // null if the disk is healthy
     std::unique_ptr<testing::virtual_node> node;
-    std::optional<actors::message_batch> last_asks;  // they come once more after a crash
+    std::vector<actors::message_batch> asks;  // some come once more after a crash
   };
 
   // The canary loses a commit that has nothing but steps for other shards, after their replies have left.
@@ -240,7 +240,7 @@ class unreplicated_shards final : public shard_site {
     if (m.sick) m.sick->crash();
     if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*m.disk, shards_);
     m.node->start();
-    if (m.last_asks) carry_batch(*m.last_asks);
+    for (auto n = std::min<std::size_t>(m.asks.size(), 4); n > 0; --n) carry_batch(m.asks[random_.below(m.asks.size())]);
   }
   void carry(shard_id to, const std::function<void(actors::node&)>& take) {
     const auto arrive = [this, to, take] { take(machines_[to].node->node()); };
@@ -258,7 +258,7 @@ class unreplicated_shards final : public shard_site {
     if (broken_ == shards_canary::project_without_causes) b = without_causes(std::move(b), machines_[0].node->system().catalog());
     if (b.context == actors::ask_message::to_server &&
         actors::ask_message::decode(b.messages).items.front().is == actors::ask_message::kind::ask)
-      machines_[b.to].last_asks = b;
+      machines_[b.to].asks.push_back(b);
     carry(b.to, [this, b](actors::node& receiver) {
       receiver.receive_batch(
           b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::node& sender) { sender.receive_receipt(r); }); });
@@ -299,8 +299,28 @@ class replicated_shards final : public shard_site {
   void ask(command_request r, response_handler on_answer) override {
     if (auto& m = any(); m.runs()) m.member->facade().ask(std::move(r), std::move(on_answer));
   }
-  // Retries until a backup succeeds despite the faults.
+  // A node begins all copies at nearly the same time. So one comes from a later backup, as if it had been delayed.
   shard_stores back_up(const std::function<void()>& meanwhile) override {
+    const auto first = take_backup(meanwhile);
+    for (auto steps = random_.below(2000); steps > 0; --steps) meanwhile(), take_step();
+    const auto later = take_backup(meanwhile);
+    const auto delayed = random_.below(shards_ + 1);
+    shard_stores copies;
+    for (shard_id shard = 0; shard < shards_; ++shard) copies.push_back(copy_of(*open_shard(shard == delayed ? later : first, shard)));
+    return copies;
+  }
+  void settle() override {
+    cluster_.heal();
+    await([this] {
+      const auto lacks = cluster_->why_not_converged();  // first, because it tells why a node is down
+      return !lacks.empty() ? lacks : cluster_->has_work() ? "somebody still works" : actors_lack();
+    });
+    cluster_.check();
+  }
+
+ private:
+  // Retries until a backup succeeds despite the faults.
+  std::filesystem::path take_backup(const std::function<void()>& meanwhile) {
     const auto made = std::make_shared<std::filesystem::path>();
     milliseconds asks_at{0};
     const auto lacks = [&] {
@@ -317,20 +337,8 @@ class replicated_shards final : public shard_site {
       return made->empty() ? "no backup was made" + failed_starts() : "";
     };
     await(lacks, std::chrono::minutes(10));
-    shard_stores copies;
-    for (shard_id shard = 0; shard < shards_; ++shard) copies.push_back(copy_of(*open_shard(*made, shard)));
-    return copies;
+    return *made;
   }
-  void settle() override {
-    cluster_.heal();
-    await([this] {
-      const auto lacks = cluster_->why_not_converged();  // first, because it tells why a node is down
-      return !lacks.empty() ? lacks : cluster_->has_work() ? "somebody still works" : actors_lack();
-    });
-    cluster_.check();
-  }
-
- private:
   simulated_cluster::machine& any() { return cluster_->machines()[random_.below(cluster_->machines().size())]; }
   std::string failed_starts() {
     std::string all;

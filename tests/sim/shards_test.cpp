@@ -25,8 +25,8 @@ void check_moving_replicas(std::size_t nodes) {
   CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
 }
 
-bool is_found(shards_canary broken, std::size_t nodes, std::string_view violation, std::uint64_t first_seed = 1) {
-  for (std::uint64_t seed = first_seed; seed < first_seed + (nodes == 1 ? 1000 : 60); ++seed) {
+bool is_found(shards_canary broken, std::size_t nodes, std::string_view violation) {
+  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 60); ++seed) {
     shards_run run;
     run_shards({seed, 3, nodes, broken}, run);
     for (const auto& text : run.found.all())
@@ -66,8 +66,7 @@ TEST_CASE("shards: messages that are sent before their record is durable are det
 }
 
 TEST_CASE("shards: a backup that is inconsistent across shards is detected") {
-  CHECK(is_found(shards_canary::back_up_without_cut, 1, " times, which was "));
-  CHECK(is_found(shards_canary::back_up_without_cut, 3, " times, which was ", 170));  // few seeds of a cluster show it; 174 does
+  CHECK(is_found(shards_canary::back_up_without_cut, GENERATE(1U, 3U), " times, which was "));
 }
 
 TEST_CASE("shards: a partner that undoes a step on a timeout is detected") {
