@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "actors/calls/pending_call.hpp"
+#include "core/base/process/assertion.hpp"
 
 namespace crema::actors {
 
@@ -54,6 +55,7 @@ class failing_receivers {
     const auto to = due_.begin()->second;
     due_.erase(due_.begin());
     auto& r = all_.at(to);
+    assert_that(!r.waiting.empty(), "a receiver backs off only while calls wait for it");
     r.due_ms.reset();
     auto* const next = r.waiting.front();
     r.waiting.pop_front();

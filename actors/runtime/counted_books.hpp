@@ -34,8 +34,8 @@ class counted_books {
   /// Call it when commits begin to be added. Earlier ones must be read.
   void resume();
   /// Counts a piece of the stored journal, if it is behind. Returns true if more remains. The age limit for differences starts when it
-  /// first returns false, since sagas of the previous run may still resolve them. Damaged records are skipped, so their amounts stay
-  /// missing.
+  /// first returns false, since sagas of the previous run may still resolve them. Throws at a damaged record, so that no amount is
+  /// skipped.
   bool read_journal(timestamp now);
   /// Adds a new commit. Returns true if it is the first since the last call of changes().
   bool add(const committed_batch_ptr& batch);

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/backoff.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/json.hpp"
@@ -178,6 +179,7 @@ void group_subscription::on_read(result<std::vector<feed::partition_event>> even
 }
 
 void group_subscription::deliver_next() {
+  assert_that(batch_ && !is_delivering_, "a subscription delivers one event at a time, from its claimed batch");
   auto& b = *batch_;
   const auto is_wanted = [&](const auto& e) { return std::ranges::count(events_, &e.stored.event.type()) > 0; };
   while (b.handled < b.events.size() && !is_wanted(b.events[b.handled])) ++b.handled;
@@ -209,6 +211,7 @@ void group_subscription::on_delivery_ended(std::uint64_t delivery, bool is_ackno
 }
 
 void group_subscription::commit() {
+  assert_that(batch_ && !is_committing_, "a claimed batch is committed once");
   is_delivering_ = false;
   is_committing_ = true;
   const auto done = [next = continuation(&group_subscription::on_committed)](const std::optional<rejection>& why) {

@@ -26,7 +26,7 @@ mac_context make_hmac_sha256() {
 }  // namespace
 
 std::string hmac_sha256_hex(std::string_view key, std::string_view message) {
-  thread_local const auto context = make_hmac_sha256();  // looking the algorithms up takes longer than signing a webhook
+  thread_local const auto context = make_hmac_sha256();  // so the algorithms are looked up once
   // OpenSSL reads a null key as "the previous one".
   const auto bytes = [](std::string_view text) { return reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data()); };
   unsigned char digest[EVP_MAX_MD_SIZE];
