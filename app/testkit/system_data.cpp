@@ -19,6 +19,7 @@ T or_failure(result<T> found, call_site where) {
 
 std::vector<reference_row> numbered_rows(const std::vector<stored_row>& found) {
   std::vector<reference_row> all;
+  all.reserve(found.size());
   for (const auto& r : found) all.push_back({r.id, r.row});
   return all;
 }

@@ -524,7 +524,7 @@ class value {
   }
   template <record T>
   requires(!std::is_const_v<T> && !std::is_reference_v<T>) static value of(T&& object) {
-    return of_result<T>([&object] { return std::move(object); });
+    return of_result<T>([&object] { return std::move(object); });  // NOLINT(bugprone-move-forwarding-reference): T is no reference
   }
   /// The record that make() returns, which is constructed in its final place.
   template <record T, class Make>

@@ -166,7 +166,7 @@ class aggregates_check final : public rows_check {
 
   void compare(const name& who, const aggregate& a) {
     const auto& context = in_.system.contexts[who.first];
-    const auto [state, archived] = expected_state(context, who.second, a);
+    const auto& [state, archived] = expected_state(context, who.second, a);
     const auto where = archived ? archive_of(context.id) : context.resource->id;
     const bool in_collection = a.version > 0 && !archived;
     ++in_.totals.state_rows;

@@ -267,7 +267,7 @@ void disk_model::forget_unreachable() {
 std::string disk_model::file_in_use() const {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator("/proc/self/fd")) {
-    const auto path = fs::read_symlink(entry.path(), error).string();
+    auto path = fs::read_symlink(entry.path(), error).string();
     if (!error && is_at_or_below(path, root_.string())) return path;
   }
   std::ifstream maps("/proc/self/maps");

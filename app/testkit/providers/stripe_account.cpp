@@ -203,7 +203,7 @@ void stripe_account::set_refund_state(ledger_payment& p, ledger_refund& r, ledge
 }
 
 json stripe_account::open_dispute(ledger_payment& p, std::int64_t amount, ledger_dispute_state first) {
-  const timestamp next_week{(environment_.now().ms / 1000 + 7 * 86'400) * 1000};
+  const timestamp next_week{(environment_.now().ms / 1000 + 7 * 86'400L) * 1000};
   p.dispute = ledger_dispute{amount, environment_.now(), next_week};
   disputed_.push_back(&p);
   return advance_dispute(p, first, 0, true);

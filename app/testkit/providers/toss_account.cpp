@@ -14,7 +14,7 @@ using nlohmann::json;
 namespace {
 namespace toss {
 
-constexpr std::int64_t korea_offset_ms = 9 * 3'600'000;
+constexpr std::int64_t korea_offset_ms = 9 * 3'600'000L;
 constexpr char declined_code[] = "REJECT_CARD_COMPANY", declined_message[] = "The card company declined the payment.";
 
 http_response error(unsigned status, const std::string& code, const std::string& message) {

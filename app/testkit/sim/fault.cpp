@@ -99,6 +99,7 @@ std::string_view registry_name_of(fault_kind kind) noexcept {
 const std::vector<fault_kind>& all_fault_kinds() {
   static const std::vector<fault_kind> all = [] {
     std::vector<fault_kind> kinds;
+    kinds.reserve(std::size(fault_names));
     for (const auto& n : fault_names) kinds.push_back(n.first);
     return kinds;
   }();

@@ -14,7 +14,7 @@ using nlohmann::json;
 
 constexpr std::int64_t pool_size = 3;
 constexpr std::uint64_t edge_one_in = 25;
-constexpr std::int64_t day_ms = 24 * 3600 * 1000;
+constexpr std::int64_t day_ms = 24L * 3600 * 1000;
 const timestamp run_begins = testing::virtual_clock().wall();
 
 std::string letters_of(std::string_view name) {

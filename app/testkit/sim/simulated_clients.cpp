@@ -257,7 +257,7 @@ client_operation simulated_clients::random_read(person& p) {
     }
     case 3:
     case 4:
-      if (const auto w = search_for(p, *one); !w.path.empty()) return w;
+      if (auto w = search_for(p, *one); !w.path.empty()) return w;
       [[fallthrough]];
     default: break;
   }

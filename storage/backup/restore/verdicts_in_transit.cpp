@@ -18,8 +18,8 @@ void verdicts_in_transit::take(const journal_record& r, shard_id shard) {
   for (const auto& m : r.held ? r.held->messages : r.messages) {
     const auto* const v = m.payload.as<verdict>();
     const auto to = destination_shard(m.ref.where);
-    if (const auto open = v != nullptr && to ? holds_.find({v->sequence(), *to}) : holds_.end(); open != holds_.end())
-      open->second.discards = r.held || v->discards;
+    if (v == nullptr || !to) continue;
+    if (const auto open = holds_.find({v->sequence(), *to}); open != holds_.end()) open->second.discards = r.held || v->discards;
   }
 }
 
