@@ -121,7 +121,8 @@ def test_a_circuit_opens(terminal):
     terminal.upgrade(block("Circuit breaker"))
     figures = terminal.siege()
     assert figures["failed_transactions"] > 5 * figures["transactions"] > 0
-    assert terminal.type("kubectl exec crema-0 -- crema books").count("  balanced  ") == 5
+    _, *books = terminal.type("kubectl exec crema-0 -- crema books").splitlines()
+    assert {line.split()[1] for line in books} == {"balanced"}
 
 
 def test_nobody_notices_an_update(terminal):
