@@ -17,7 +17,7 @@ constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.", c
 
 constexpr std::chrono::seconds word_holds{2};     // a node without a cluster says it several times a second
 constexpr std::chrono::seconds silent_after{5};   // a replica of which nothing was heard may be replaced by another of its node's name
-constexpr std::chrono::seconds pause{2};          // a longer gap between checks means that this process was frozen
+constexpr std::chrono::seconds pause{2};          // a longer gap between checks means that this node was frozen or cut off
 constexpr std::uint64_t caught_up_within = 1000;  // entries
 
 std::vector<replica_id> without(std::vector<replica_id> some, replica_id id) {
@@ -238,14 +238,17 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
   leader.propose(erase_node(name) + revoke_choice_of(leader, name), answered_by(done));
 }
 
-void membership::remove_silent(replica& here, const std::vector<std::string>& keep, time::duration after, time now) {
-  if (!here.is_ready_to_lead()) return listens_since_.reset();
-  const bool has_paused = now - std::exchange(looked_at_, now) > pause;
-  if (!listens_since_ || has_paused) listens_since_ = now;
+void membership::remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,
+                               time::duration after, time now) {
+  if (here.agreement().status().leader == 0) return;
+  if (now - std::exchange(checked_at_, now) > pause) silent_since_.clear();
+  const bool leads = here.is_ready_to_lead();
   for (const auto& [name, row] : read_nodes(here)) {
-    const auto heard = heard_.find(row.replica);
-    const auto silent_since = heard == heard_.end() ? *listens_since_ : std::max(heard->second, *listens_since_);
-    if (row.replica == here.id() || now - silent_since < after || std::find(keep.begin(), keep.end(), row.address) != keep.end()) continue;
+    auto& since = silent_since_.try_emplace(row.replica, now).first->second;
+    if (const auto heard = heard_.find(row.replica); heard != heard_.end()) since = std::max(since, heard->second);
+    if (!leads && (reports.contains(name) || !is_member(here.who(), row.replica))) since = now;  // only members report
+    if (!leads || row.replica == here.id() || std::ranges::count(keep, row.address) > 0) continue;
+    if (now - since < std::max<time::duration>(after, silent_after)) continue;
     return remove(here, name, now, [name = name](const std::optional<rejection>& why) {
       if (!why)
         telemetry::log(telemetry::level::info, "a node was unreachable for too long, and was removed from the cluster", {{"node", name}});

@@ -110,8 +110,10 @@ class membership {
   /// False: as far as this leader knows, the replica was a member, and is none any more.
   [[nodiscard]] bool consider(replica& leader, const announcement& a, time now);
   void remove(replica& leader, const std::string& name, time now, const answer& done) const;
-  /// Removes a node that has been silent for `after`, unless its address is in `keep`. Call periodically on every replica.
-  void remove_silent(replica& here, const std::vector<std::string>& keep, time::duration after, time now);
+  /// Removes a node that has been silent for `after`, unless its address is in `keep`. Call periodically on every replica:
+  /// followers measure silence by the recent `reports`, so that a new leader does not start over.
+  void remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,
+                     time::duration after, time now);
   /// Removes one replica that is outside the placement and no longer needed. Call periodically on every replica.
   void retire_replica(replica& here, time now) const;
   static void choose_leader(replica& leader, const std::string& name, const answer& done);
@@ -129,8 +131,8 @@ class membership {
 
   const replica_placement placement_;
   std::map<replica_id, time> heard_;
-  std::optional<time> listens_since_;  ///< start of continuous listening as leader; followers hear only the leader
-  time looked_at_{};
+  std::map<replica_id, time> silent_since_;
+  time checked_at_{};
 };
 
 }  // namespace crema::cluster

@@ -112,7 +112,8 @@ void shard_machine::tick() {
     check_declaration();
     refuse_duplicate_name();
     if (keeps_leadership()) members_.retire_replica(*replica_, now_);
-    if (settings_.remove_after.count() > 0) members_.remove_silent(*replica_, settings_.join, settings_.remove_after, now_);
+    if (settings_.remove_after.count() > 0)
+      members_.remove_silent(*replica_, peers_.reports(now_), settings_.join, settings_.remove_after, now_);
     update_nodes();
     update_routes();
     report();

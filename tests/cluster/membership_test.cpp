@@ -81,7 +81,7 @@ TEST_CASE("membership: given a leader that was paused, then no node times out be
   membership::time now{seconds(100)};
   const auto look = [&] {
     m.hear(3, now);
-    m.remove_silent(*leader, {}, seconds(8), now);
+    m.remove_silent(*leader, {}, {}, seconds(8), now);
     leader->advance();
   };
   m.hear(2, now);

@@ -418,6 +418,21 @@ TEST_CASE("a node that joined later is removed after a long silence, and an init
   CHECK(eventually([&] { return t.at(leader).nodes() == std::vector<std::string>{"n1", "n2", "n3", "n5"}; }));
 }
 
+TEST_CASE("a silent node is removed although leadership keeps moving") {
+  three_nodes t;
+  t.start("n4");
+  t.await_members();
+  t.stop("n4");
+  auto moves_at = std::chrono::steady_clock::now();
+  CHECK(eventually([&] {
+    if (const auto now = std::chrono::steady_clock::now(); now >= moves_at) {
+      moves_at = now + std::chrono::milliseconds(700);  // sooner than remove_after
+      t.change(t.follower(), node_change::lead);
+    }
+    return t.at("n3").nodes() == std::vector<std::string>{"n1", "n2", "n3"};
+  }));
+}
+
 TEST_CASE("a replica leaves a drained node only once another one votes in its place") {
   three_nodes t({}, 10, 3);
   t.put("a", "1");
