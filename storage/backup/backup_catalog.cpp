@@ -152,9 +152,10 @@ std::vector<std::string> backup_catalog::abandoned(std::uint64_t pending, std::u
   constexpr std::uint64_t spared_ms = 3'600'000;
   std::set<std::uint64_t> named{pending};
   for (const auto& [id, batch] : batches_) named.insert(batch.base);
+  const bool has_another = best_chain().has_value();
   std::vector<std::string> keys;
   for (const auto& [id, base] : bases_)
-    if (!named.contains(id) && (complete_base(id) == nullptr || base.of.at_ms + spared_ms <= now_ms))
+    if (!named.contains(id) && (complete_base(id) == nullptr || (has_another && base.of.at_ms + spared_ms <= now_ms)))
       keys.insert(keys.end(), base.keys.begin(), base.keys.end());
   return keys;
 }

@@ -336,7 +336,8 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
   if (check_conflict(stored, &agreeing_)) report_conflict(parts_.id);
   if (is_diverged(stored)) refuse_foreign_backup();
   if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
-  remove(folder_, stored.abandoned(own.next_base ? own.next_base->id : 0, now_ms));
+  // A listing that lags may omit the batches that name a base backup.
+  if (!own.tip || stored.has(*own.tip)) remove(folder_, stored.abandoned(own.next_base ? own.next_base->id : 0, now_ms));
   const auto needed = stored.best_chain();
   if (!needed) return std::nullopt;
   if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);  // a bucket's own expiry removes them

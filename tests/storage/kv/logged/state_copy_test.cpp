@@ -407,6 +407,23 @@ TEST_CASE("continuous backup: a listing that is cut short is refused, and the co
   CHECK(b.is_complete());
 }
 
+TEST_CASE("continuous backup: a base backup stays although a listing omits the batches that name it") {
+  backed_up b;
+  auto last_listed = std::ranges::min(b.keys_in("commits/"));
+  SECTION("the only one, under a new leader") { b.lead(b.data); }
+  SECTION("the later of two") {
+    last_listed = b.newest("commits/");
+    b.take_base();
+  }
+  const auto bases = b.bases();
+  const auto batches = b.keys_in("commits/");
+  b.objects.is_unlisted = [&](const std::string& key) { return key > last_listed && std::ranges::count(batches, key) > 0; };
+  b.writer->expire(b.now + std::chrono::milliseconds(2h).count(), 48h);
+  b.objects.is_unlisted = [](const std::string&) { return false; };
+  CHECK(b.bases() == bases);
+  CHECK(b.is_complete());
+}
+
 TEST_CASE("continuous backup: small batches are merged, so a restore needs few of them") {
   constexpr int batches = 1200;
   backed_up b;
