@@ -11,6 +11,7 @@ local_shards::local_shards(system_declaration system, actors::runtime_settings s
     settings.place = {shard, count};
     auto& n = nodes_.emplace_back(shared, settings, nullptr);
     if (count > 1) n.send_to_shard = std::bind_front(&local_shards::send, this);
+    ++settings.seed;  // it decides the history id, which must differ between shards
   }
 }
 
