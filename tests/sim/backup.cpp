@@ -193,6 +193,13 @@ class backup_check {
     }
   }
 
+  // Readiness needs only one shard.
+  bool votes_everywhere(const machine& m) const {
+    for (shard_id shard = 0; shard < shards_; ++shard)
+      if (!m.is_up() || !m.member->host(shard).takes_requests()) return false;
+    return true;
+  }
+
   void maintain() {
     auto& machines = cluster_.machines();
     auto& m = machines[random_.below(machines.size())];
@@ -201,8 +208,7 @@ class backup_check {
       case 0: return cluster_.kill(m);
       case 1: return m.stopping.valid() ? void() : simulated_cluster::stop(m);
       case 2:
-        await("all replicas",
-              [&] { return std::ranges::all_of(machines, [](auto& one) { return one.is_up() && one.member->facade().ready(); }); });
+        await("all replicas", [&] { return std::ranges::all_of(machines, [this](auto& one) { return votes_everywhere(one); }); });
         cluster_.kill(m);
         return (void)std::filesystem::remove_all(cluster_.directory_of(m));
       case 3: return machines.size() < 4 ? cluster_.add_machine(name_of_node(3)).clock().jump(moment * cluster_.now()) : void();
