@@ -8,6 +8,7 @@
 #include "app/testkit/sim/asked.hpp"
 #include "app/testkit/sim/checks.hpp"
 #include "app/testkit/sim/simulation.hpp"
+#include "app/testkit/sim/sites/node_steps.hpp"
 #include "app/testkit/sim/sites/site.hpp"
 #include "core/declaration/microservices.hpp"
 
@@ -52,8 +53,15 @@ class outage_run {
     for (const auto end_ms = site_->now_ms() + ms; site_->now_ms() < end_ms;) site_->take_step(std::chrono::milliseconds(1));
   }
 
-  void come_to_rest(const std::string& when) {
+  void wait_for_rest() {
     for (const auto end_ms = site_->now_ms() + patience_ms; !is_at_rest() && site_->now_ms() < end_ms;) pass_ms(10);
+  }
+  void come_to_rest(const std::string& when) {
+    wait_for_rest();
+    if (site_->why_not_converged().ends_with(timers_wait)) {  // a rule's timer may be due in minutes
+      site_->pass_time(std::max(*until_next_timer(site_->acting()), std::chrono::milliseconds(0)));
+      wait_for_rest();
+    }
     if (!is_at_rest()) return found_.add(when, ", the system does not become idle: ", site_->why_not_converged());
     for (auto* const shard : site_->acting())
       if (const auto books = shard->node().inspect("books"); !system_.books.empty() && books["status"] != "balanced")
