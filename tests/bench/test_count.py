@@ -53,6 +53,25 @@ def test_a_node_that_has_counted_nothing_fails_the_row(tmp_path):
         callgrind.read(tmp_path, 1)
 
 
+def test_orders_without_a_known_journal_thread_fail_the_row(tmp_path):
+    (tmp_path / "callgrind.out-01").write_text("""\
+events: Ir
+fn=start_thread
+cfn=crema::actors::base_actor::resume()
+calls=1 0
+0 70
+fn=crema::actors::base_actor::resume()
+cfn=std::_Function_handler<bool (caf::mailbox_element&), crema::actors::entity::make_behavior()>::_M_invoke()
+calls=1 0
+0 50
+totals: 80
+""")
+    with pytest.raises(MeasuredWrongly, match="update THREADS"):
+        callgrind.read(tmp_path, 1)
+    (tmp_path / "callgrind.out-02").write_text("\n".join(JOURNAL_THREAD))
+    assert callgrind.read(tmp_path, 1).total.instructions == 1080
+
+
 @pytest.mark.parametrize("instructions, misses, is_met", [(1050, 105, True), (500, 50, True), (1051, 100, False), (1000, 106, False)])
 def test_a_count_may_rise_by_five_percent(instructions, misses, is_met):
     metrics = compare({"basket": {"instructions": instructions, "misses": misses}}, {"basket": {"instructions": 1000, "misses": 100}},
