@@ -105,11 +105,18 @@ json show_node(const cluster_view& v, const std::string& name, const node_row& r
 std::string name_of_shard(const cluster_view& v) { return v.shard_name.empty() ? "shard " + std::to_string(*v.shard) : v.shard_name; }
 std::string in_shard(const cluster_view& v) { return v.shard ? " in " + name_of_shard(v) : ""; }
 
+// The vote belongs to the replica, and only a leader can give it to the node's new one.
+bool has_lost_its_vote(const cluster_view& v, const std::string& node) {
+  const auto announced = v.announced.find(node);
+  return leader_of(v).empty() && v.is_voter(node) && announced != v.announced.end() && !has(v.who.voters, announced->second);
+}
+
 // A majority of the voters has to be reached; with one less there is none.
 void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems) {
   const auto voters = std::ssize(v.who.voters);
   const auto reached = std::ranges::count_if(v.nodes, [&](const auto& n) {
-    return v.is_voter(n.first) && is_reached(v, n.first) && v.fitness.defect_of(n.first, every_shard) != defect::stalled;
+    return v.is_voter(n.first) && is_reached(v, n.first) && !has_lost_its_vote(v, n.first) &&
+           v.fitness.defect_of(n.first, every_shard) != defect::stalled;
   });
   if (v.is_stale) {
     problems.push_back(v.node + " does not know the leader" + in_shard(v) + ", because its replica is blocked. Ask another node.");
@@ -119,6 +126,8 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
     problems.push_back((v.shard ? capitalized(name_of_shard(v)) + " has no leader: " : "There is no leader: ") + v.node + evidence + ". " +
                        (v.shard ? "Its requests" : "Requests") +
                        (v.placement.microservice.empty() ? " wait for one, up to their deadline." : " fail, and its messages wait."));
+    for (const auto& [name, row] : v.nodes)
+      if (has_lost_its_vote(v, name)) problems.push_back(name + " has lost its data" + in_shard(v) + ", and with it its vote.");
   } else if (voters > 2 && reached == voters / 2 + 1) {
     problems.push_back(v.shard && v.replicas != 0
                            ? "If " + name_of_shard(v) + " loses one more replica, it stops until that replica is back."

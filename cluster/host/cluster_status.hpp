@@ -35,6 +35,8 @@ struct cluster_view {
   bool is_stale = false;             ///< the replica here is stalled, so no leader and no reports are known
   replica_placement placement = {};  ///< as this node is set up; `replicas` takes precedence
   std::string shard_name = {};       ///< as in host_settings
+  /// The replica that each node last announced. Current only while there is no leader, because all nodes then announce themselves.
+  std::map<std::string, replica_id> announced = {};
 
   /// The nodes that should have a replica.
   std::vector<std::string> placed() const {

@@ -100,6 +100,7 @@ void shard_machine::consider(const announcement& a) {
     return;
   }
   peers_.learn(a.name, a.row);
+  if (std::exchange(status_.view.announced[a.name], a.row.replica) != a.row.replica) ++status_.revision;
   if (!replica_->is_ready_to_lead()) {
     if (const auto leader = leader_name(); !leader.empty()) send(leader, membership_channel, encode(a));
     return;

@@ -418,6 +418,20 @@ TEST_CASE("a node that joined later is removed after a long silence, and an init
   CHECK(eventually([&] { return t.at(leader).nodes() == std::vector<std::string>{"n1", "n2", "n3", "n5"}; }));
 }
 
+TEST_CASE("the status names the nodes that came back with empty disks, and does not count them as voters") {
+  three_nodes t;
+  for (const auto* name : {"n2", "n3"}) t.stop(name);
+  for (const auto* name : {"n2", "n3"}) {
+    std::filesystem::remove_all(t.directory_of(name));
+    t.start(name);
+  }
+  CHECK(eventually([&] {
+    const std::vector<std::string> problems = t.at("n1").status().at("problems");
+    return problems.size() >= 3 && problems[0].starts_with("There is no leader: n1 reaches 1 of the 3 voters.") &&
+           problems[1] == "n2 has lost its data, and with it its vote." && problems[2].starts_with("n3 has lost its data");
+  }));
+}
+
 TEST_CASE("a silent node is removed although leadership keeps moving") {
   three_nodes t;
   t.start("n4");
