@@ -36,7 +36,7 @@ endfunction()
 function(crema_test_binary target folder links)
   add_executable(${target} ${ARGN})
   target_link_libraries(${target} PRIVATE crema_flags test_support Catch2::Catch2WithMain ${links})
-  crema_compile_together(${target} 8 test_headers)  # small groups keep incremental builds short
+  crema_compile_together(${target} 24 test_headers)  # a group of this size takes about 2 GiB to compile
   target_compile_options(${target} PRIVATE -O0)  # halves the tests' compile time; the code under test keeps its optimization
   if(folder MATCHES "^(actors|cafe|sim|testkit)$")
     set(cost COST 20)  # some take a minute, so they begin before the short tests

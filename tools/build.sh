@@ -20,6 +20,9 @@ if ! (cd "$source_dir" && cmake --preset "$preset") >"$log" 2>&1; then
   exit 1
 fi
 
+# The compiler is faster with huge pages.
+export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1}
+
 targets=("$@")
 [[ ${#targets[@]} -gt 0 ]] || targets=(all)
 ninja=(ninja -C "$source_dir/build/$preset" -j "$(nproc)" "${targets[@]}")
