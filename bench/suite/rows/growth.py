@@ -7,7 +7,8 @@ import crema
 
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least
 from suite.growth import throughput
-from suite.load import Wrk, faultless
+from suite.load import Wrk, faultless, measure as run
+from suite.pairs import measure_in_turn, ratios
 from suite.servers import node
 
 ORDERS, WINDOW = 1_000_000, 100_000
@@ -36,6 +37,19 @@ def wait_for_all_parts(crema_node):
     crema.nothing_under_way(crema_node)
 
 
+def against_empty_node(bench, full):
+    """By turns, because the machine's speed may change between the first orders and the last."""
+    def on_empty(number, seconds):
+        with node(bench.directory / "empty", bench.settings) as empty:
+            return run(empty.port, "post", seed=number, seconds=seconds)
+
+    def on_full(number, seconds):
+        load = run(full.port, "post", seed=number + 2, seconds=seconds)  # the stored orders have seed 1
+        wait_for_all_parts(full)
+        return load
+    return ratios(measure_in_turn(bench, "growth", on_empty, on_full))
+
+
 def measure(bench):
     wanted, window = bench.scaled(ORDERS), bench.scaled(WINDOW)
     with node(bench.directory / "growth", bench.settings) as crema_node:
@@ -46,11 +60,13 @@ def measure(bench):
         finally:
             wrk.kill()
         wait_for_all_parts(crema_node)
+        afterwards = against_empty_node(bench, crema_node)
     first, last = throughput(samples, samples[0][1], window), throughput(samples, wanted - window, wanted)
     return RowResult("growth", [
         Metric(f"last {window:,} / first", "", [last / first], at_least(0.9)),
         Metric(f"first {window:,}", "/s", [first]),
         Metric(f"last {window:,}", "/s", [last]),
+        Metric("orders afterwards / an empty node", "", afterwards),
         Metric("p99 of all", "ms", [load.p99_ms]),
         Metric("maximum latency", "ms", [load.max_ms]),
     ])
