@@ -30,7 +30,7 @@ crema_precompile(test_headers OPTIONS -O0 HEADERS <catch2/catch.hpp>)
 # crema_nightly(NAME COMMAND…): a test that only --soak runs.
 function(crema_nightly name)
   add_test(NAME ${name} COMMAND ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS nightly TIMEOUT 1800)
+  set_tests_properties(${name} PROPERTIES LABELS nightly TIMEOUT 5400)  # the longest needs a processor for 15 minutes, and shares it
 endfunction()
 
 function(crema_test_binary target folder links)
