@@ -17,8 +17,7 @@ shards_run run_seeds(std::uint64_t seeds, std::size_t nodes) {
   return all;
 }
 
-void check_moving_replicas(std::size_t nodes) {
-  constexpr std::uint64_t seeds = 10;
+void check_moving_replicas(std::uint64_t seeds, std::size_t nodes) {
   const auto all = run_seeds(seeds, nodes);
   CHECK(std::min({all.calls, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
   CAPTURE(all.restored, all.power_cuts, all.lost_disks);
@@ -44,12 +43,12 @@ TEST_CASE("shards: given nodes that are killed and links that lose, double and d
 }
 
 TEST_CASE("shards: given replicas that move among three nodes that fail in every way, then nothing is lost and no read is stale") {
-  check_moving_replicas(3);
+  check_moving_replicas(10, 3);
 }
 
 TEST_CASE("shards: given replicas that move among five nodes that fail in every way, then nothing is lost and no read is stale",
           "[nightly]") {
-  check_moving_replicas(5);
+  check_moving_replicas(40, 5);  // most seeds lose no disk
 }
 
 TEST_CASE("shards: the same seed produces the same run on several nodes") {
