@@ -155,6 +155,7 @@ std::optional<std::uint64_t> home_of_sample(const context_declaration& context, 
   if (own == nullptr || own->kind != key.kind || !context.placement_hash) return std::nullopt;
   const bool is_text = key.kind == field_kind::text;
   const auto home = context.placement_hash(value::defaults_of(*context.state).with(*own, is_text ? scalar(text) : scalar(number)));
+  // NOLINTNEXTLINE(misc-redundant-expression): the hash differs from the number
   const bool follows = is_text ? home == placement_hash(text) : home == placement_hash(number) || home == std::uint64_t{number};
   return follows ? home : std::nullopt;
 }

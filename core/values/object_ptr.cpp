@@ -1,10 +1,11 @@
 #include <crema/object_ptr.hpp>
 
+#include <iterator>
 #include <new>
 
 namespace crema {
 
-object_ptr::object_ptr(std::size_t bytes) : object_(new (::operator new(sizeof(header) + bytes)) header + 1) {}
+object_ptr::object_ptr(std::size_t bytes) : object_(std::next(new (::operator new(sizeof(header) + bytes)) header)) {}
 
 void object_ptr::release(void* object) noexcept {
   auto& h = header_of(object);
