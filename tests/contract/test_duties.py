@@ -28,10 +28,11 @@ def await_overdue(node, name, words):
 @pytest.mark.one_process
 def test_a_base_backup_that_cannot_be_made(make_node, tmp_path):
     node = make_node({"backup.url": tmp_path / "store", "backup.autoRestore": "false"})
-    wait_until(lambda: "lastError" in duty(node, "backup"), 30, "the error")
+    wait_until(lambda: "lastError" in duty(node, "backup/maintenance"), 30, "the error")
     node.data.rename(tmp_path / "moved")  # open files stay usable, but the temporary copy has no place
     node.data.symlink_to(tmp_path / "missing")
     (tmp_path / "store").mkdir()
+    wait_until(lambda: "No such file" in duty(node, "backup/maintenance").get("lastError", ""), 30, "the next attempt")
     await_overdue(node, "backup/maintenance", "No such file")
 
 
