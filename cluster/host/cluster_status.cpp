@@ -108,7 +108,8 @@ std::string in_shard(const cluster_view& v) { return v.shard ? " in " + name_of_
 // The vote belongs to the replica, and only a leader can give it to the node's new one.
 bool has_lost_its_vote(const cluster_view& v, const std::string& node) {
   const auto announced = v.announced.find(node);
-  return leader_of(v).empty() && v.is_voter(node) && announced != v.announced.end() && !has(v.who.voters, announced->second);
+  return leader_of(v).empty() && is_reached(v, node) && v.is_voter(node) && announced != v.announced.end() &&
+         !has(v.who.voters, announced->second);
 }
 
 // A majority of the voters has to be reached; with one less there is none.
@@ -127,7 +128,7 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
                        (v.shard ? "Its requests" : "Requests") +
                        (v.placement.microservice.empty() ? " wait for one, up to their deadline." : " fail, and its messages wait."));
     for (const auto& [name, row] : v.nodes)
-      if (has_lost_its_vote(v, name)) problems.push_back(name + " has lost its data" + in_shard(v) + ", and with it its vote.");
+      if (has_lost_its_vote(v, name)) problems.push_back(name + " has lost its data" + in_shard(v) + ", so it cannot vote.");
   } else if (voters > 2 && reached == voters / 2 + 1) {
     problems.push_back(v.shard && v.replicas != 0
                            ? "If " + name_of_shard(v) + " loses one more replica, it stops until that replica is back."

@@ -60,6 +60,15 @@ TEST_CASE("cluster status: the effect of a further loss is reported before the l
   CHECK(problems(v).front().starts_with("Shard 4 has no leader: n1 has not seen a leader since it started."));
 }
 
+TEST_CASE("cluster status: an old announcement is no evidence of lost data") {
+  auto v = three_nodes();
+  v.announced = {{"n2", 2}, {"n3", 9}};
+  CHECK(problems(v).empty());
+  v.agreement.leader = 0;
+  v.peer_connections["n3"].up = false;
+  CHECK(problems(v).at(1) == "n3 cannot be reached from n1.");
+}
+
 TEST_CASE("cluster status: a stalled node counts as lost, although its connection is up") {
   auto v = three_nodes();
   v.fitness.reports["n3"].findings = {{defect::stalled, every_shard, "it hangs."}};

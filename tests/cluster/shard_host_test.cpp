@@ -428,7 +428,7 @@ TEST_CASE("the status names the nodes that came back with empty disks, and does 
   CHECK(eventually([&] {
     const std::vector<std::string> problems = t.at("n1").status().at("problems");
     return problems.size() >= 3 && problems[0].starts_with("There is no leader: n1 reaches 1 of the 3 voters.") &&
-           problems[1] == "n2 has lost its data, and with it its vote." && problems[2].starts_with("n3 has lost its data");
+           problems[1] == "n2 has lost its data, so it cannot vote." && problems[2].starts_with("n3 has lost its data");
   }));
 }
 
