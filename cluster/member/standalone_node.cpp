@@ -1,5 +1,6 @@
 #include "cluster/member/standalone_node.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "storage/kv/directory/data_directory.hpp"
@@ -8,6 +9,8 @@
 namespace crema::cluster {
 
 namespace {
+
+constexpr std::chrono::seconds shard_start_max{3};
 
 // Shards that were closed need no log.
 void discard_if_damaged_and_unneeded(storage::shared_log& log, const member_dependencies& p) try {
@@ -61,6 +64,7 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
   auto router = levelling_->router_parts();
   router.rows_max = p.runtime.sort_rows_max;
   router.shard_map = &*shard_map_;
+  router.has_joined = [this] { return has_started(); };
   router_.emplace(std::move(router));
 }
 
@@ -76,7 +80,14 @@ void standalone_node::start() {
   if (log_) log_->purge_unclaimed();
   if (shard_map_) shard_map_->learn(storage::shard_map::list_old(*store(0).read(), facade().system()));
   for (auto& s : shards_) s.node.start();
-  if (levelling_) levelling_->start();
+  if (!levelling_) return;
+  levelling_->start();
+  starting_until_ = env_->now() + shard_start_max;
+}
+
+// A shard that is starting refuses requests. One that cannot become ready must not keep requests from the others.
+bool standalone_node::has_started() const {
+  return env_->now() >= starting_until_.load() || std::ranges::all_of(shards_, [](const auto& s) { return s.node.ready(); });
 }
 
 void standalone_node::stop() {

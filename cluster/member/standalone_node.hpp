@@ -1,6 +1,7 @@
 // A system on a node without peers. With several shards, it has a shard router, as a cluster's node has, and no Raft. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -38,6 +39,7 @@ class standalone_node final : public deployment {
     actors::stored_feed feed;
   };
 
+  bool has_started() const;
   void send(const actors::message_batch& messages);
 
   // All but `shards_` are for several shards.
@@ -49,6 +51,7 @@ class standalone_node final : public deployment {
   std::deque<local_shard> shards_;
   std::optional<shard_levelling> levelling_;
   std::optional<shard_router> router_;
+  std::atomic<instant> starting_until_{instant::max()};
 };
 
 }  // namespace crema::cluster

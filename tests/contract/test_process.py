@@ -206,6 +206,15 @@ def test_a_node_that_starts_says_that_it_is_starting(make_node):
         assert not [detail for detail in told if "is stopped" in detail]
 
 
+def test_a_node_is_ready_only_when_all_its_shards_have_started(make_node):
+    node = make_node({"cluster.shards": 24})
+    for _ in range(20):
+        node.stop()
+        node.launch()
+        wait_until(node.is_ready_or_dead, 60, "readiness", pause_s=0)
+        assert {context["state"] for context in node.get("/actuator/contexts").json()} == {"running"}
+
+
 def test_a_node_on_one_core_has_as_few_threads_as_if_it_were_told_so_and_none_interrupts_another(make_node):
     def threads_of(node):
         place(node)
