@@ -167,6 +167,18 @@ def test_a_stream_that_a_proxy_stalls_is_noticed_and_replaced_by_reads(open_shop
         expect(warning(page)).to_have_count(0)
 
 
+def test_a_page_that_opens_while_its_view_is_behind_catches_up(open_shop, on_phone):
+    shop = open_shop()
+    shop.ask(*COFFEE)
+    page = on_phone(shop.node, "my-orders")
+    with page.expect_response("**/events?*follow=true*"):
+        shop.sign_in(page, "manager")
+    page.route("**/mypages/search/*", lambda route: route.fulfill(json=[]), times=1)
+    page.get_by_role("textbox").fill("01012345678")
+    page.get_by_role("button", name="Go on").tap()
+    expect(page.locator("li.order")).to_be_visible()
+
+
 def test_a_tab_takes_the_stream_from_one_that_is_frozen(open_shop, on_phone):
     shop = open_shop()
     first = shop.sign_in(on_phone(shop.node, "barista"), "barista")

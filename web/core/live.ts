@@ -71,12 +71,15 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
     const isFollowed = () => latest.current.isConstant === true || following.current.state === "open";
     const begun = new Reading(shown, signal => (latest.current.read ?? read<T>)(path, signal), isFollowed, end.signal);
     reading.current = begun;
-    const timer = options.everyMs ? setInterval(() => isHidden() || begun.again(), options.everyMs) : undefined;
-    return () => {
-      end.abort();
-      clearInterval(timer);
-    };
-  }, [path, options.everyMs, token, signIn]);
+    if (stream) begun.awaitViews(); // the stream does not repeat earlier events
+    return () => end.abort();
+  }, [path, token, signIn]);
+
+  useEffect(() => {
+    if (!options.everyMs) return;
+    const timer = setInterval(() => isHidden() || reading.current?.again(), options.everyMs);
+    return () => clearInterval(timer);
+  }, [options.everyMs]);
 
   const changes = doneLate.value;
   useEffect(() => {
@@ -92,7 +95,7 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
     state => {
       const wasAway = following.current.state !== undefined && following.current.state !== "open";
       following.current.state = state;
-      if (state === "open" && wasAway) reading.current?.again(); // events may have been missed
+      if (state === "open" && wasAway) reading.current?.changed(); // events may have been missed
     },
   );
   return [shown, () => reading.current?.again()];

@@ -57,8 +57,13 @@ export class Reading<T> implements Source {
 
   /** Something has happened that may have changed the data. */
   changed(): void {
-    this.hasChanged = true;
     this.again();
+    this.awaitViews();
+  }
+
+  /** Reads again later, because a view may not show the latest events yet. */
+  awaitViews(): void {
+    this.hasChanged = true;
     clearTimeout(this.late);
     this.late = setTimeout(() => this.again(), VIEWS_FOLLOW_MS);
   }
