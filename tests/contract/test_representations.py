@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from crema import order_body, place, set_status
+from crema import order_body, place, set_status, wait_until
 
 HAL, JSON = {"Accept": "application/hal+json"}, {"Accept": "application/json"}
 
@@ -53,7 +53,8 @@ def test_if_match_on_a_reading(node):
 @pytest.mark.parametrize("path", ["/", "/orders", "/orders?size=1&sort=qty,desc", "/orders/search/findByPhoneNumber?phoneNumber=1", pytest.param("/mypages/1", marks=pytest.mark.one_shard),
                                   "/mypages/search/findByPhoneNumber?phoneNumber=1", "/profile/orders", "/openapi.json", "/problems/conflict"])
 def test_whatever_may_be_kept_can_be_asked_about(node, path):
-    place(node)
+    number = place(node)
+    wait_until(lambda: node.get(f"/mypages/{number}").ok, what="the order's page")
     got = node.get(path)
     assert got.status_code == 200 and "no-cache" in listed(got, "Cache-Control")
     again = node.get(path, headers={"If-None-Match": got.headers["ETag"]})

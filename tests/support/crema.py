@@ -322,7 +322,7 @@ def sum_of(node, phone, month):
 
 
 def nothing_under_way(node):
-    """Waits until all durable messages are delivered. A device always has a timer for its expiry."""
+    """Waits until all durable messages are delivered, also those of timers. A device always has a timer for its expiry."""
     def rests():
         answer = node.get("/actuator/contexts", headers=node.as_manager)
         return answer.ok and "Crema-Missing-Shards" not in answer.headers and not any(c.get("outbox", 0) for c in answer.json() if c["name"] != "device")

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from cafe import GUEST, create, open_cafe, sell, won
-from crema import unused_collections, wait_until
+from crema import drink_of, unused_collections, wait_until
 
 
 SETTINGS = {"http.managementToken": "a-token-for-tools"}
@@ -51,7 +51,7 @@ def a_day_in_the_cafe(node):
     create(node, "/pictures", {"dataUrl": "data:image/png;base64,iVBORw0KGgo="})
     day = node.get(f"/orders/{sell(node, coffees, phoneNumber='01012345678')}").json()["day"]
     create(node, "/orders", coffees, GUEST)  # stays unpaid
-    assert node.post(f"/orders/{sell(node, coffees)}/void", json={"reason": "Wrong order"}).ok
+    assert node.post(f"/orders/{drink_of(node, sell(node, coffees))}/void", json={"reason": "Wrong order"}).ok
     assert node.post("/tills/1/count", json={"cashCounted": won(900)}).ok
     assert node.post("/tills/1/close", json={"day": day, "cashCounted": won(900)}).ok
 

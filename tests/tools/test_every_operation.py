@@ -12,7 +12,7 @@ import threading
 import pytest
 
 from cafe import GUEST, SHOP, WAIT, basket, create, won
-from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, set_clock, wait_until
+from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, drink_of, set_clock, wait_until
 from devices import DEVICES, owner_link
 from generated_client import GeneratedClient, hey_api, oapi_codegen, openapi_python_client
 from paying_shop import PayingShop, quick
@@ -100,6 +100,7 @@ def sell_at_the_counter(client):
     client.done("postOrdersByIdRefund", {"reason": "Spilled", "lines": [{"line": 0, "qty": 1}]}, id=paid)
 
     sold = client.done("postOrders", basket(paymentMethod="Cash", phoneNumber="01012345678"), **WAIT)
+    drink_of(client.node, sold["id"])
     client.done("postOrdersByIdVoid", {"reason": "Wrong order"}, id=sold["id"])
     since_then = {"createTime[gte]": sold["createTime"].replace("+00:00", "Z")}
     assert [order["id"] for order in client.done("getOrders", **since_then)["_embedded"]["orders"]] == [sold["id"]]

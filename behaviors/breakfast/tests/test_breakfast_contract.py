@@ -391,6 +391,7 @@ def test_canceling_twice_gives_the_stock_back_once(manual):
 def test_many_cancels_at_once_give_the_stock_back_once(node):
     catalog = offer(node, stock=10)
     order_id = order(node, join(node), catalog, 5)
+    delivery(node, order_id, START)  # a cancel that overtakes its order leaves a timer
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         codes = list(pool.map(lambda _: node.delete(f"/orders/{order_id}").status_code, range(16)))
     assert codes == [204] * 16
@@ -419,6 +420,7 @@ def test_an_order_that_is_not_there_cannot_be_cancelled(node):
 def test_a_cancel_into_a_removed_catalogue(node):
     catalog = offer(node)
     order_id = order(node, join(node), catalog)
+    delivery(node, order_id, START)
     node.delete(f"/foodCatalogs/{catalog}")
     assert node.delete(f"/orders/{order_id}").status_code == 204
     wait_until(lambda: node.get(f"/pays/{order_id}").json()["status"] == "Order Canceled-payment", what="Order Canceled-payment")
@@ -475,7 +477,8 @@ def test_events_of_the_whole_flow(make_node):
     fresh.patch(f"/customers/{customer}", json={"age": 30})
     fresh.patch(f"/foodCatalogs/{catalog}", json={"stock": 50})
     first, second = order(fresh, customer, catalog, 20), order(fresh, customer, catalog, 5)
-    delivery(fresh, first, "Ordered")
+    for order_id in (first, second):
+        delivery(fresh, order_id, "Ordered")
     for status in (START, COMPLETED):
         set_status(fresh, f"/deliveries/{first}", status)
     delivery(fresh, first, COMPLETED)
@@ -507,7 +510,8 @@ def test_all_of_it_is_there_after_kill_9(make_node):
     fresh = make_node()
     customer, catalog = join(fresh), offer(fresh, price=0.1)
     kept, gone = order(fresh, customer, catalog, 3), order(fresh, customer, catalog, 4)
-    delivery(fresh, kept, START)
+    for order_id in (kept, gone):
+        delivery(fresh, order_id, START)
     fresh.delete(f"/orders/{gone}")
     delivery(fresh, gone, CANCELLED)
     wait_until(lambda: stock(fresh, catalog) == shown_stock(fresh, catalog) == 97, what="the stock")

@@ -5,7 +5,7 @@ import signal
 
 import pytest
 
-from cafe import WAIT, open_cafe
+from cafe import WAIT, open_cafe, won
 from crema import CAFE, books_balance, drink_of, run, set_status, wait_until
 from paying_shop import PayingShop
 from sandbox import PROVIDERS
@@ -23,10 +23,6 @@ def wait_for_log(node, text):
 
 def services(node):
     return node.get("/actuator/health").json()["components"]["services"]
-
-
-def won(amount):
-    return {"amount": amount, "currency": "KRW"}
 
 
 @pytest.mark.parametrize("provider", PROVIDERS)
@@ -112,7 +108,7 @@ def test_test_money_breaks_no_book_in_live_mode(paying_node, sandbox, tmp_path):
     shop = PayingShop(node, sandbox)
     payments = [shop.at_provider(shop.paid_order())["id"] for _ in range(2)]
     sandbox.post(f"/sandbox/payments/{payments[0]}/refund", json={"amount": 100})
-    wait_until(lambda: node.get("/openItems").json()["_embedded"]["openItems"], what="a difference in test money")
+    wait_until(shop.open_items, what="a difference in test money")
     node.stop()
     for payment in payments:  # the live account does not have them
         sandbox.delete(f"/sandbox/payments/{payment}")
@@ -127,4 +123,4 @@ def test_test_money_breaks_no_book_in_live_mode(paying_node, sandbox, tmp_path):
     shop.wait_for("/tills/1", sales=won(3000), refunds=won(0), testPayments=won(1000))
     shop.reconcile()
     books_balance(node)
-    assert node.get("/openItems").json()["_embedded"]["openItems"] == []
+    wait_until(lambda: not shop.open_items(), what="the end of the difference in test money")

@@ -2,6 +2,7 @@
 
 import pytest
 
+from cafe import won
 from crema import books_balance, by_order, drink_of, total, wait_until
 from paying_shop import PayingShop, quick
 from sandbox import PROVIDERS
@@ -92,7 +93,7 @@ def test_a_refund_in_part_and_then_a_void_return_the_price_once(open_shop):
     assert shop.refund(number, amount=2001).status_code in (409, 422)
 
     shop.void(number)
-    shop.wait_for(f"/orders/{number}", status="OrderCanceled", refund="Refunded")
+    shop.wait_for(f"/orders/{number}", status="OrderCanceled", refund="Refunded", refundAmt=won(3000))
     assert [refund["amount"] for refund in shop.at_provider(number)["refunds"]] == [1000, 2000]
     books_balance(shop.node)
 
