@@ -85,7 +85,7 @@ void standalone_node::start() {
   starting_until_ = env_->now() + shard_start_max;
 }
 
-// A shard that is starting refuses requests. One that cannot become ready must not keep requests from the others.
+// A starting shard refuses requests, so readiness waits for all shards. The wait is limited, because a shard may never become ready.
 bool standalone_node::has_started() const {
   return env_->now() >= starting_until_.load() || std::ranges::all_of(shards_, [](const auto& s) { return s.node.ready(); });
 }

@@ -87,10 +87,10 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
     assert node.get("/foodCatalogs/1").json()["stock"] == 1
 
 
-def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
-    """An order ends while its payment is in flight, and the payment's handler throws during the undo."""
+def node_with_failing_undo(make_node, shards=1):
+    """An order ends while its payment is in flight, and the payment's handler throws during the undo. Returns the node and that fault."""
     node = make_node({**SETTINGS, "runtime.undoRetryMaxMs": "500", "payment.bulkhead.callTimeoutMs": "8000", "runtime.askTimeoutMs": "8000",
-                      "runtime.requestTimeoutMs": "9000"})
+                      "runtime.requestTimeoutMs": "9000", "cluster.shards": shards})
     slow = add(node, target="payment", kind="slow", delayMinMs=2000, delayMaxMs=2000, count=1)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         order = pool.submit(requests.post, node.base + "/orders", json=order_body(), timeout=20)
@@ -98,6 +98,17 @@ def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
         throws = add(node, target="payment", kind="throw")
         assert node.post("/actuator/contexts/order/stop", headers=TOKEN).status_code == 200
     assert order.result().status_code == 500 and "are being undone" in order.result().json()["detail"]
+    return node, throws
+
+
+def test_a_node_is_ready_while_only_one_of_its_shards_has_a_failing_undo(make_node):
+    node, _ = node_with_failing_undo(make_node, shards=2)
+    wait_until(lambda: node.get("/actuator/health").json()["status"] == "DOWN", 30, "a failing undo")
+    wait_until(node.is_ready, what="readiness")
+
+
+def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
+    node, throws = node_with_failing_undo(make_node)
 
     def undos():
         contexts = node.get("/actuator/supervisors").json()["children"]
