@@ -5,7 +5,7 @@ import contextlib
 import shutil
 import sys
 
-from crema import REPOSITORY
+from crema import REPOSITORY, wait_until
 
 TOOLS = REPOSITORY / "build" / "tools"
 sys.path += map(str, TOOLS.glob("python/lib/python3*/site-packages"))  # appended, so Debian's packages take precedence
@@ -27,6 +27,20 @@ def chromium():
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--disable-auto-reload"])
         yield browser
         browser.close()
+
+
+@contextlib.contextmanager
+def expect_transient(page, selector, text):
+    """Expects the block to bring up an element that a timer removes, such as a notice. The page records it, so a slow test cannot miss it."""
+    seen = page.evaluate_handle("""selector => {
+        const seen = new Set();
+        new MutationObserver(() => {
+            for (const element of document.querySelectorAll(selector)) if (element.checkVisibility()) seen.add(element.textContent);
+        }).observe(document, { subtree: true, childList: true, characterData: true });
+        return seen;
+    }""", selector)
+    yield
+    wait_until(lambda: text in seen.evaluate("seen => [...seen].join()"), WAIT_MS / 1000, f"{text!r} in {selector}")
 
 
 def go_to(page, title):

@@ -25,7 +25,7 @@ def require(command, least):
 
 def oapi_codegen(directory):
     require(["go", "version"], (1, 21))  # which downloads the version that go.mod names
-    options = {"cwd": directory, "env": {**os.environ, "GOTOOLCHAIN": "auto", "GOFLAGS": "-buildvcs=false"}, "deadline_s": 500}
+    options = {"cwd": directory, "env": {**os.environ, "GOTOOLCHAIN": "auto", "GOFLAGS": "-buildvcs=false"}}
     run_tool("go", "tool", "oapi-codegen", "-generate", "types,client", "-package", "made", "-o", "made/client.go", "openapi.json", **options)
     run_tool("go", "build", "-gcflags=clients/made=-N -l", "-o", "main", ".", **options)
     return [directory / "main"]

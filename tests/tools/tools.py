@@ -19,7 +19,7 @@ def resolved(document, part):
     return part
 
 
-def run_tool(*command, deadline_s=150, **options):
+def run_tool(*command, deadline_s=500, **options):
     """Runs a command to completion. If it fails, the test fails with its output."""
     assert (TOOLS / "installed").exists(), "the tools are not installed: tests/tools/install.sh"
     done = subprocess.run([str(c) for c in command], capture_output=True, text=True, timeout=deadline_s, **options)

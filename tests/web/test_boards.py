@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from chromium import DESK, PHONE
+from chromium import DESK, PHONE, expect_transient
 from crema import drink_of, embedded, id_of, place, set_status, wait_until
 from playwright.sync_api import expect
 from test_breakfast_pages import BY_HAND, enter, join, order, supply
@@ -59,8 +59,8 @@ def test_the_first_tap_starts_the_drink_that_was_tapped(bar, touch, size):
     page = touch(bar, "barista", size)
     expect(card(page, drinks[3])).to_be_visible()
     box = card(page, drinks[1]).bounding_box()
-    page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] - 2)  # hits the next card if the list shifts
-    expect(page.get_by_text("Started")).to_be_visible()
+    with expect_transient(page, ".gone", "Started"):
+        page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] - 2)  # hits the next card if the list shifts
     assert drinks_in(bar, "Receipted") == drinks[1:2]
 
 

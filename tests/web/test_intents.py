@@ -3,7 +3,7 @@
 import datetime
 
 import pytest
-from chromium import DESK, PHONE, TOUCH, WAIT_MS
+from chromium import DESK, PHONE, TOUCH, WAIT_MS, expect_transient
 from crema import nothing_under_way, total
 from people import People, sign_in
 from playwright.sync_api import Error, expect
@@ -111,8 +111,8 @@ def test_who_orders_while_the_node_is_away_gets_it_once_it_is_back(make_node, vi
     expect(page.get_by_text("Your request is retried")).to_be_visible()
     check_accessibility(page)
     assert page.evaluate("document.documentElement.scrollWidth <= innerWidth"), "it does not fit a phone"
-    node.start()
-    expect(page.get_by_text("your request is complete")).to_be_visible()
+    with expect_transient(page, ".notice", "your request is complete"):
+        node.start()
     expect(page.get_by_text("Your request is retried")).to_have_count(0)
     assert total(node, collection) == 1
 

@@ -49,6 +49,7 @@ def enter(page, number, label="Guest number"):
 
 
 def see_next_month(page):
+    expect(page.locator("[data-day]").first).to_be_visible()
     if not cell(page, 1).is_visible():
         page.get_by_role("button", name="Next month").click()
     expect(cell(page, 1)).to_be_visible()

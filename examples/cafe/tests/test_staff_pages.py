@@ -6,7 +6,7 @@ import struct
 
 import staff
 from cafe import sell, won
-from chromium import TOUCH
+from chromium import TOUCH, expect_transient
 from crema import SETTABLE_CLOCK, drink_of, id_of, set_clock, set_status, total, wait_until
 from people import People, sign_in
 from playwright.sync_api import expect
@@ -115,12 +115,12 @@ def test_a_barista_sells_in_six_taps_then_voids(make_node, visit, check_accessib
 
     button(page, "Void").click()
     page.get_by_label("Reason").fill("Wrong order")
-    button(page, "Void this order").click()
+    with expect_transient(board, ".notice", "was canceled"):
+        button(page, "Void this order").click()
     expect(instruction(page)).to_have_text("Give back ₩11,000 in cash.")
     day = sign_in(visit(node, "day"), people.token("manager"))
     expect(day.get_by_role("region", name="Voids and refunds by device").get_by_role("listitem")).to_contain_text("Void · Cash · Wrong order")
     check_accessibility(day)
-    expect(board.locator(".notice")).to_contain_text("anceled")
     expect(wall.get_by_role("listitem")).to_have_count(0)
     staff.choose(page, "Mocha")
     button(page, "Sold out").click()
