@@ -107,8 +107,7 @@ def test_old_orders_and_the_ledger_load_as_one_scrolls(node, visit, phone):
     expect(page.get_by_role("main").get_by_role("listitem").first).to_contain_text(sum_of_month)
     expect(rows).to_have_count(51)
     for seen in (101, 121):
-        rows.last.scroll_into_view_if_needed()
-        page.mouse.wheel(0, 10_000)
+        rows.last.evaluate("row => row.scrollIntoView()")  # a second scroll could load a second page
         expect(rows).to_have_count(seen)
     assert phone not in page.url
     with page.expect_download() as saved:
