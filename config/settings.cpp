@@ -261,6 +261,7 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
        "PEM file with the certificate of the CA that signs the node certificates. This CA must sign no other certificates.");
   bind(s.peer_connections.file_bytes_per_s, "cluster.copyBytesPerSecond", integer(mib, 64 * gib, "bytes"),
        "Maximum transfer rate of a snapshot to a new or lagging node.");
+  bind.constant(s.peer_connections.silence_max, "cluster.peerTimeoutMs");
 }
 
 void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead_settings& s) {

@@ -135,7 +135,7 @@ def paid_order(bench, directory):
 
 
 def follower(bench, directory):
-    cluster = Cluster(directory, settings={**SLOW_MOTION, **bench.settings})
+    cluster = Cluster(directory, settings={**SLOW_MOTION, "cluster.peerTimeoutMs": MINUTE_MS, **bench.settings})
     try:
         leader, (counted, _) = cluster.start().leader_and_followers()
 
