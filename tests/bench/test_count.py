@@ -48,6 +48,12 @@ def test_stages_add_up_to_all_but_the_timers():
     assert (count.total, count.allocations) == (Cost(525, 5), 3)
 
 
+def test_the_periodic_comparison_of_replicas_is_not_counted():
+    thread = parse(["events: Ir", "fn=start_thread", "cfn=crema::cluster::state_comparison::hash(crema::storage::snapshot const&)",
+                    "calls=1 0", "0 70", "totals: 80"])
+    assert by_stage([thread], orders=1).total == Cost(10, 0)
+
+
 def test_a_node_that_has_counted_nothing_fails_the_row(tmp_path):
     with pytest.raises(MeasuredWrongly, match="no counts"):
         callgrind.read(tmp_path, 1)
