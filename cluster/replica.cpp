@@ -266,8 +266,8 @@ void replica::begin(work w) {
   if (w.install) install(*w.install);
   const auto next_index = w.append.empty() ? last_ + 1 : w.append.front().index;
   if (w.cast) appended_ = log_.append({place_.stream, 0, next_index, encode(*w.cast), storage::entry_kind::note});
-  for (const auto& e : w.append) {
-    appended_ = log_.append({place_.stream, e.term, e.index, e.payload, kind_of(e)});
+  for (auto& e : w.append) {
+    appended_ = log_.append_owned({{place_.stream, e.term, e.index, {}, kind_of(e)}, std::move(e.payload)});
     last_ = e.index;
   }
   for (const auto& e : w.committed) apply(e);

@@ -10,6 +10,7 @@ use prost::Message as _;
 use raft::eraftpb::{Message, MessageType};
 
 use abi::{AbiEntry, AbiMessage, AbiSnapshot, Members, Options, Read, Slice, Status, Work};
+use log::Log;
 use replica::{Found, Heard, Replica};
 
 /// A replica, and the data last returned to its caller.
@@ -18,7 +19,7 @@ pub struct Handle {
     shown: Shown,
 }
 
-/// All pointers in a Work lead here.
+/// All pointers in a Work lead here, or to the payloads in the log.
 #[derive(Default)]
 struct Shown {
     found: Found,
@@ -33,10 +34,10 @@ struct Shown {
 }
 
 impl Shown {
-    fn of(found: Found) -> Self {
+    fn of(found: Found, log: &Log) -> Self {
         let mut shown = Shown { found, ..Default::default() };
         shown.install = shown.found.install.as_ref().map(AbiSnapshot::of);
-        shown.append = shown.found.append.iter().map(AbiEntry::of).collect();
+        shown.append = log.tail(shown.found.appended).map(AbiEntry::of).collect();
         shown.send = encode(&shown.found.send, &mut shown.encoded);
         shown.send_when_durable = encode(&shown.found.send_when_durable, &mut shown.encoded);
         shown.members = shown.found.committed.iter().filter_map(|(_, m)| m.as_ref()).map(Members::of).collect();
@@ -110,7 +111,7 @@ pub unsafe extern "C" fn crema_raft_take_work(h: *mut Handle, work: *mut Work) -
     if found.is_none() && wanted_entries == 0 && wanted_snapshot == 0 {
         return false;
     }
-    h.shown = Shown::of(found.unwrap_or_default());
+    h.shown = Shown::of(found.unwrap_or_default(), h.replica.log());
     let s = &h.shown;
     *work = Work {
         number: s.found.number,

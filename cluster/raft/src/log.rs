@@ -99,6 +99,11 @@ impl Log {
         self.recent.iter().rev()
     }
 
+    /// The last `count` entries, in order. They must not have been trimmed.
+    pub fn tail(&self, count: usize) -> impl Iterator<Item = &Entry> {
+        self.recent.range(self.recent.len() - count..)
+    }
+
     fn first_recent(&self) -> u64 {
         self.recent.front().map_or(self.last + 1, |e| e.index)
     }

@@ -23,7 +23,8 @@ pub struct Found {
     pub number: u64,
     pub ballot: Option<Ballot>,
     pub install: Option<Snapshot>,
-    pub append: Vec<Entry>,
+    /// The number of new entries, which are the last of the log.
+    pub appended: usize,
     pub send: Vec<Message>,
     pub send_when_durable: Vec<Message>,
     pub committed: Vec<(Entry, Option<ConfState>)>,
@@ -249,7 +250,7 @@ impl Replica {
         let append = ready.take_entries();
         let mut found = Found {
             ballot: self.new_ballot(&append),
-            append,
+            appended: append.len(),
             send: ready.take_messages(),
             send_when_durable: ready.take_persisted_messages(),
             reads: ready.take_read_states().iter().filter_map(|r| Some((read_of(&r.request_ctx)?, r.index))).collect(),
@@ -265,10 +266,10 @@ impl Replica {
             self.installing = Some((number, snapshot.get_metadata().index));
             found.install = Some(snapshot);
         }
-        self.node.mut_store().append(found.append.clone());
+        self.node.mut_store().append(append);
         let committed = ready.take_committed_entries();
         self.node.advance_append_async(ready);
-        if found.ballot.is_some() || found.install.is_some() || !found.append.is_empty() || !found.send_when_durable.is_empty() {
+        if found.ballot.is_some() || found.install.is_some() || found.appended > 0 || !found.send_when_durable.is_empty() {
             found.number = number;
             self.last_waiting = number;
         } else if self.last_waiting <= self.last_persisted {
@@ -408,6 +409,10 @@ impl Replica {
     }
     pub fn report_snapshot(&mut self, to: u64, arrived: bool) {
         self.node.report_snapshot(to, if arrived { SnapshotStatus::Finish } else { SnapshotStatus::Failure });
+    }
+
+    pub fn log(&self) -> &Log {
+        self.node.store()
     }
 
     pub fn wishes(&self) -> (u64, u64) {

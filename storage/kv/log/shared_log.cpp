@@ -95,9 +95,12 @@ void shared_log::purge_stream(std::uint16_t stream) {
 }
 
 shared_log::ticket shared_log::append(const log_entry& entry) {
-  owned_entry copy{{entry.stream, entry.term, entry.index, {}, entry.kind}, std::string(entry.payload)};
+  return append_owned({{entry.stream, entry.term, entry.index, {}, entry.kind}, std::string(entry.payload)});
+}
+
+shared_log::ticket shared_log::append_owned(owned_entry entry) {
   const std::lock_guard lock(mutex_);
-  queued_.push_back(std::move(copy));
+  queued_.push_back(std::move(entry));
   return ++last_;
 }
 

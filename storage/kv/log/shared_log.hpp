@@ -60,6 +60,8 @@ class shared_log {
   void purge_stream(std::uint16_t stream);
 
   ticket append(const log_entry& entry);
+  /// Likewise, without copying the payload.
+  ticket append_owned(owned_entry entry);
   /// Whether all entries up to this one are durable. If not, it calls `wake` when they are, or have failed. Throws storage_error then.
   bool is_durable(ticket upto, const waker& wake);
 
