@@ -4,11 +4,6 @@ import pytest
 from chromium import DESK, TOOLS, WAIT_MS, chromium
 from crema import REPOSITORY
 
-
-def pytest_configure(config):
-    config.addinivalue_line("markers", "drill: needs an idle machine; run by hand: python3 -m pytest tests/web -m drill")
-
-
 BROWSER = pytest.StashKey()
 
 

@@ -3,9 +3,8 @@
 import pytest
 from playwright.sync_api import expect
 
-from chromium import PHONE
-from crema import order_body, place, set_status, drink_of
-from wrk import wrk
+from chromium import PHONE, expect_transient
+from crema import place, set_status, drink_of
 
 
 def test_events_appear_as_they_happen_also_after_a_crash(make_node, visit, phone):
@@ -72,20 +71,18 @@ def test_an_event_is_opened_while_others_go_on(node, visit, phone):
     expect(page.get_by_role("heading", name="DrinkOrdered")).to_be_visible()
 
 
-@pytest.mark.drill
-def test_a_flood_is_shown_as_a_sample_and_does_not_block_the_page(make_node, visit, tmp_path):
+def test_a_flood_is_shown_as_a_sample_of_the_newest_events(make_node, visit, phone):
     node = make_node()
     page = visit(node, "console/events")
     expect(page.get_by_text("Live", exact=True)).to_be_visible()
-    page.evaluate("""() => {
-      window.longest = 0;
-      new PerformanceObserver(list => { for (const task of list.getEntries()) window.longest = Math.max(window.longest, task.duration); })
-        .observe({ type: "longtask" });
-    }""")
-    wrk(tmp_path, node.base + "/orders", order_body(), 4)
-    expect(page.get_by_text("Too many events to show")).to_be_visible()
+    debugger = page.context.new_cdp_session(page)
+    debugger.send("Debugger.enable")
+    with expect_transient(page, ".stream-state .busy", "Too many events to show"):
+        debugger.send("Debugger.pause")  # so the events reach the page together, however slow the machine is
+        orders = [place(node, phone) for _ in range(200)]
+        debugger.send("Debugger.disable")
+    expect(page.get_by_role("link", name=f"drink/{orders[-1]}", exact=True)).to_be_visible()
     assert page.get_by_role("row").count() <= 151
-    print("longest task:", page.evaluate("window.longest"), "ms")
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])
