@@ -221,7 +221,7 @@ crema_pytest(contract:standalone-shards 300 ${contracts} --shards 3)
 crema_pytest(contract:replicas 600 NIGHTLY ${contracts} --cluster steady --shards 3 --replicas 2)
 crema_pytest(contract:microservices 600 NIGHTLY ${contracts} --microservices)
 crema_pytest(drills 900 EXCEPT ${default_drills})
-crema_pytest(containers 600)
+crema_pytest(containers 1200)  # the first test builds all images, which begins with up to 900 s for Debian
 crema_pytest(packages 600)
 crema_pytest(postgresql 300 ONLY modules/postgresql/tests)
 crema_add_program(box_office SOURCES ${CMAKE_SOURCE_DIR}/tests/builds/box_office.cpp MODULES postgresql)
@@ -283,7 +283,7 @@ crema_pytest(tools:clients 600 ONLY tests/tools/test_every_operation.py)
 crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")
 crema_pytest(library 1100 -m builds EXCEPT tests/library/test_own_pages.py tests/library/test_cafe.py)
-crema_pytest(library:subproject 1200 NIGHTLY -m long)
+crema_pytest(library:subproject 1800 NIGHTLY -m long)  # each test compiles Crema without a cache, on shared processors
 
 if(CREMA_SANITIZE MATCHES fuzzer)
   add_subdirectory(fuzz)
