@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
 #include <caf/logger.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 #include <caf/send.hpp>
@@ -164,14 +166,16 @@ node::node(node_dependencies given, runtime_settings settings)
     : given_(std::move(given)),
       owned_settings_(std::make_unique<runtime_settings>(std::move(settings))),
       queries_(*given_.system, *given_.store, settings_),
+      config_(std::make_unique<caf::actor_system_config>()),
+      root_(std::make_unique<caf::actor>()),
       keys_(std::make_unique<keys_in_flight>()),
       backups_(*given_.store) {
   if (given_.manual_scheduler) {
-    config_.set("scheduler.policy", caf::atom("testing"));
+    config_->set("scheduler.policy", caf::atom("testing"));
     return;
   }
   if (!given_.threads) given_.threads = std::make_shared<actor_threads>(*given_.system, settings_.threads);
-  actor_scheduler::configure(config_, *given_.threads);
+  actor_scheduler::configure(*config_, *given_.threads);
 }
 
 node::~node() {
@@ -195,7 +199,7 @@ void node::start() {
   if (!settings_.random_token) settings_.random_token = seeded_tokens(settings_, journal_->durable(), given_.time->wall());
   journal_->on_failure(give_up);
   journal_->confirm_by(given_.confirm_leadership);
-  actors_ = std::make_unique<caf::actor_system>(config_);
+  actors_ = std::make_unique<caf::actor_system>(*config_);
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
                                        faults_, given_.shard_map);
   shared_->sink = given_.sink;
@@ -221,7 +225,7 @@ void node::start() {
     copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, shared_->time,
                                             given_.shard_map);
   shared_->unpurged_copy = std::bind_front(&node::unpurged_copy, this);
-  root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
+  *root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   caf::logger::set_current_actor_system(nullptr);  // another thread may stop the node
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_, [this] { return duties(); }));
   started_ = true;
@@ -245,8 +249,8 @@ void node::stop() {
     faults_.clear();  // they may hold threads
   }
   if (!given_.manual_scheduler) journal_->stop();  // in virtual time, unwritten steps are discarded
-  if (root_) caf::anon_send_exit(root_, caf::exit_reason::kill);
-  root_ = nullptr;
+  if (*root_) caf::anon_send_exit(*root_, caf::exit_reason::kill);
+  *root_ = nullptr;
   shared_->directory.clear();
   if (given_.manual_scheduler) given_.manual_scheduler(*actors_);
   await_all_actors(*actors_);
@@ -568,7 +572,7 @@ void node::change_backlog(const backlog_change& change, std::function<void(backl
   queries_.query([&](const auto& now) { operation->select(now, std::bind_front(&node::refuse_replay, this)); });
   const auto running = answers_.enter();
   if (!running) throw query_rejected(rejection::stopped("The node is stopping."));
-  operation->start(root_, std::bind_front(&node::resolve_dead_letter, this), std::move(done));
+  operation->start(*root_, std::bind_front(&node::resolve_dead_letter, this), std::move(done));
 }
 
 void node::resolve_call(entry_id id, std::optional<http_response> response, done_handler done) {
@@ -590,7 +594,8 @@ void node::resolve_call(entry_id id, std::optional<http_response> response, done
 
 void node::switch_context(std::string_view name, bool running, done_handler done) {
   if (const auto* c = system().find_context(name))
-    return send_to(root_, context_switch{c->index, running, [p = std::make_shared<pending_operation>(std::move(done))] { p->answer({}); }});
+    return send_to(*root_,
+                   context_switch{c->index, running, [p = std::make_shared<pending_operation>(std::move(done))] { p->answer({}); }});
   std::vector<std::string_view> known;
   for (const auto& c : system().contexts) known.push_back(c.name);
   const auto near = nearest(name, known);
@@ -754,13 +759,13 @@ result<json> node::add_fault(const json& fields) {
   if (f->target.is == fault_target::target_kind::journal && !given_.install_commit_hook)
     return rejection::invalid("target", "Field 'target' names the journal, but this node's store does not support fault injection.");
   f->id = faults_.add(*f, given_.time->steady_ms());
-  send_to(root_, faults_changed{});
+  send_to(*root_, faults_changed{});
   return to_json(*f);
 }
 
 std::size_t node::remove_faults(std::optional<std::uint64_t> id) {
   const auto removed = id ? std::size_t{faults_.remove(*id)} : faults_.clear();
-  if (removed > 0) send_to(root_, faults_changed{});
+  if (removed > 0) send_to(*root_, faults_changed{});
   return removed;
 }
 

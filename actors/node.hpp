@@ -6,9 +6,6 @@
 #pragma once
 
 #include <atomic>
-#include <caf/actor.hpp>
-#include <caf/actor_system.hpp>
-#include <caf/actor_system_config.hpp>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -34,6 +31,12 @@
 #include "storage/layout/record.hpp"
 #include "storage/layout/shard_map.hpp"
 #include "storage/store.hpp"
+
+namespace caf {
+class actor;
+class actor_system;
+class actor_system_config;
+}  // namespace caf
 
 namespace crema::actors {
 
@@ -133,7 +136,7 @@ class node final : public shard_facade {
   // For stored_feed, and for tests that step by hand; after start().
   services& shared() noexcept { return *shared_; }
   caf::actor_system& actor_system() noexcept { return *actors_; }
-  const caf::actor& root() const noexcept { return root_; }
+  const caf::actor& root() const noexcept { return *root_; }
 
  private:
   class keys_in_flight;
@@ -164,10 +167,10 @@ class node final : public shard_facade {
   std::unique_ptr<clock> jumping_;          // replaces the given clock if fault injection is enabled
   std::unique_ptr<guarded_clock> guarded_;  // wraps either clock
   std::unique_ptr<journal> journal_;
-  caf::actor_system_config config_;
+  const std::unique_ptr<caf::actor_system_config> config_;
   std::unique_ptr<caf::actor_system> actors_;
   std::unique_ptr<services> shared_;
-  caf::actor root_;
+  const std::unique_ptr<caf::actor> root_;
   process::lifetime_guard answers_;  // guards responses from other shards and services, which could wake aggregates during shutdown
   const std::unique_ptr<keys_in_flight> keys_;
   std::atomic<bool> started_{false}, stopped_{false};

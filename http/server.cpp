@@ -13,6 +13,7 @@
 #include <system_error>
 #include <utility>
 
+#include <crema/sender.hpp>
 #include "core/base/process/process.hpp"
 #include "core/base/process/wake_batch.hpp"
 #include "core/base/process/watched_thread.hpp"

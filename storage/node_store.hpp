@@ -1,28 +1,17 @@
 // The only place that composes a node's stack of stores. Diagram: docs/ARCHITECTURE.md.
 #pragma once
 
-#include <cstddef>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <string>
 
-#include "storage/kv/lmdb/lmdb_store.hpp"
-#include "storage/kv/logged/logged_store.hpp"
+#include "storage/settings.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
 
 /// In a data directory: the copy that continuous backup is sending.
 inline constexpr const char* base_backup_directory_name = "base-backup";
-
-struct node_store_options {
-  lmdb_options state;
-  logged_options log;                     ///< reserve and read_only are those of `state`
-  std::size_t filter_bytes = 16U << 20U;  ///< size of the Bloom filter over the index; 0: none
-  /// Called once, on a background thread, when the filter has loaded the index. The argument is an error message, or empty.
-  std::function<void(const std::string&)> filter_learnt;
-};
 
 /// The log's options, including those derived from the other options.
 logged_options log_options_of(const node_store_options& options);

@@ -43,9 +43,10 @@ LIBRARIES = {
     "postgresql/": "libpq",
 }
 SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
-SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/node_store.hpp",
+SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/settings.hpp",
             "core/base/telemetry/log.hpp", "core/base/telemetry/trace.hpp", "core/feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
+READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/backup/restore/backup_copy.cpp")
 CORE = ("core/declaration", "core/encoding", "core/messages", "core/ports", "core/queries", "core/values", "core/base/text", "core/base/telemetry/duty.hpp", "core/base/telemetry/trace_context.hpp")
 
 
@@ -90,9 +91,9 @@ RULES = {
                            only={"spdlog": lambda path: path == "core/base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/messages/signature.cpp", "xxHash": lambda path: path == "core/messages/idempotency.cpp", "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
     "storage": Rule([*CORE, "core/base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
-    "storage/kv": Rule(["core/base/text", "core/base/process", "core/encoding/wire.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
+    "storage/kv": Rule(["core/base/text", "core/base/process", "core/encoding/wire.hpp", "storage/settings.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
                        public=False, only={"LMDB": lambda path: path.startswith("storage/kv/lmdb/")}),
-    "http/identity": Rule([*CORE, "http/identity", "core/base/process", "storage"], ["cjose", "nlohmann/json", "OpenSSL"]),
+    "http/identity": Rule([*CORE, "http/identity", "core/base/process", "storage/kv/directory"], ["cjose", "nlohmann/json", "OpenSSL"]),
     "core/feed": Rule([*CORE, "core/base/process", "core/base/telemetry", "core/feed"], ["nlohmann/json"]),
     # Each component's settings struct is filled where the settings are declared.
     "config": Rule([*CORE, "core/base/calendar", "config"], ["nlohmann/json"], only={"cctz": lambda path: path == "config/text_formats.cpp"}, headers=SETTINGS),
@@ -112,25 +113,26 @@ RULES = {
     "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "core/base", "cluster", "config", "core/feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "core/base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),
     "app/module": Rule([*CORE, "app/module", "config"]),
-    # Assembles nodes for tests, as app/ does. It depends on no system and no test framework.
-    "app/testkit": Rule([*CORE, "actors", "app/client", "core/base", "cluster", "config", "core/feed", "http", "modules/payments", "storage", "app/testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
+    # Assembles nodes for tests, as app/ does. It depends on no system, no module and no test framework.
+    "testkit": Rule([*CORE, "actors", "app/client", "core/base", "cluster", "config", "core/feed", "http", "storage", "testkit"], ["CAF", "Boost", "nlohmann/json", "xxHash"]),
     # A test of pure rules links no node.
-    "app/testkit/rules": Rule([*CORE, "app/testkit/rules"], posix=False),
+    "testkit/rules": Rule([*CORE, "testkit/rules"], posix=False),
+    "modules/payments/testing": Rule([*CORE, "modules/payments"], ["nlohmann/json"], posix=False),
     # The fake providers share no code with the adapters that they test, and the sandbox runs them without the rest of the kit.
-    "app/testkit/providers": Rule([*CORE, "app/testkit/providers"], ["nlohmann/json"], posix=False),
-    "tools/sandbox": Rule(["app/outbound", "app/testkit/providers", "app/testkit/rng.hpp", "tools/sandbox"], ["Boost", "CLI11", "nlohmann/json"]),
+    "modules/payments/testing/providers": Rule([*CORE, "modules/payments/testing/providers"], ["nlohmann/json"], posix=False),
+    "tools/sandbox": Rule(["app/outbound", "modules/payments/testing/providers", "testkit/rng.hpp", "tools/sandbox"], ["Boost", "CLI11", "nlohmann/json"]),
 }
 FREE = ("tests", "bench")
-PROGRAM = ("app/main.cpp", "app/systems.hpp")  # the program `crema`, which names its systems
+PROGRAM = ("app/main.cpp", "app/cafeteria_main.cpp", "app/systems.hpp")  # the programs, which name their systems
 
-ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|storage|web)/")
+ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|storage|testkit|web)/")
 MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
 WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 
 # The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all
 # of them.
 ROOMS = {
-    "storage": ["store", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
+    "storage": ["store", "settings", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
     "actors": ["settings", "runtime", "messaging", "calls", "entity", "background", "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
@@ -141,7 +143,7 @@ def library_of(name):
 
 
 def judge_angle(path, rule, name):
-    if name in MODULE_HEADERS and ENGINE.match(path) and not path.startswith("app/testkit/"):  # it simulates payment providers
+    if name in MODULE_HEADERS and ENGINE.match(path):
         return "the engine includes no module"
     if name.startswith("crema/"):
         return None if rule.public else "the public headers stand above this layer"
@@ -176,7 +178,7 @@ def judge_quoted(path, rule, name):
         return "only app/ may choose it"
     if (layer := path.split("/")[0]) in ROOMS and name.startswith(f"{layer}/") and height(name) > height(path):
         return f"it stands higher in {layer}/"
-    if path.startswith("storage/") and name.startswith("storage/kv/lmdb/") and not path.startswith(("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.")):
+    if path.startswith("storage/") and name.startswith("storage/kv/lmdb/") and not path.startswith(READ_LMDB_FILES):
         return "LMDB stays behind the port"
     return None
 
@@ -254,12 +256,14 @@ class Canaries(unittest.TestCase):
             ("http/server.cpp", "<crema/guests.hpp>"),
             ("app/serve/serve.cpp", '"modules/otlp/exporter.hpp"'),
             ("modules/guests/module.cpp", '"modules/devices/device.hpp"'),
-            ("app/testkit/virtual_node.hpp", "<catch2/catch.hpp>"),
-            ("app/testkit/sim/simulated_clients.cpp", '"tests/support/hand_clock.hpp"'),
-            ("app/testkit/rules/expect.cpp", '"actors/node.hpp"'),
-            ("app/testkit/providers/stripe_account.cpp", '"modules/payments/limits.hpp"'),
-            ("tools/sandbox/sandbox.cpp", '"app/testkit/payments/fake_provider.hpp"'),
-            ("actors/node.cpp", '"app/testkit/rng.hpp"'),
+            ("testkit/virtual_node.hpp", "<catch2/catch.hpp>"),
+            ("testkit/sim/simulated_clients.cpp", '"tests/support/hand_clock.hpp"'),
+            ("testkit/simulation.cpp", "<crema/payments/testing.hpp>"),
+            ("config/settings.hpp", '"storage/node_store.hpp"'),
+            ("testkit/rules/expect.cpp", '"actors/node.hpp"'),
+            ("modules/payments/testing/providers/stripe_account.cpp", '"modules/payments/limits.hpp"'),
+            ("tools/sandbox/sandbox.cpp", '"modules/payments/testing/fake_provider.hpp"'),
+            ("actors/node.cpp", '"testkit/rng.hpp"'),
             ("storage/kv/memory/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),
             ("storage/kv/memory/store.cpp", '"storage/kv/lmdb/store.hpp"'),

@@ -25,8 +25,8 @@ for package in /usr/share/doc/{nlohmann-json3,libcli11,libcaf,libspdlog,libfmt,l
 done
 
 section "The Rust standard library (MIT OR Apache-2.0, used under Apache-2.0)"
-RUSTC=$rust/rustc "$rust/cargo" tree --locked --offline --manifest-path "$source_dir/core/base/rust/Cargo.toml" --edges normal,no-proc-macro \
-  --prefix none --no-dedupe --format '{p} {l}' | grep -v '^crema-' | sort -u |
+RUSTC=$rust/rustc "$rust/cargo" tree --workspace --locked --offline --manifest-path "$source_dir/core/base/rust/Cargo.toml" --edges normal,no-proc-macro \
+  --prefix none --no-dedupe --format '{p} {l}' | grep -vE '^(crema-|$)' | sort -u |
   while read -r name version license; do
     copies=("${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/"$name-${version#v}")
     section "$name $version ($license)" "${copies[0]:?the sources of $name are missing: build Crema first}"/{licen[sc]e,copyright,notice}*

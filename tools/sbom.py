@@ -24,9 +24,9 @@ def output_of(*command, check=True):
 
 
 def compiled_headers(build):
-    """The headers compiled into the program. Objects under tests/ and bench/ are excluded."""
+    """The headers compiled into the program. Objects under tests/, bench/ and examples/ are excluded."""
     for entry in output_of("ninja", "-C", build, "-t", "deps").split("\n\n"):
-        if not entry.startswith(("tests/", "bench/")):
+        if not entry.startswith(("tests/", "bench/", "examples/")):
             yield from re.findall(r"^    (/usr/\S+)$", entry, re.MULTILINE)
 
 
@@ -47,7 +47,7 @@ def debian_packages(build):
 
 def crates():
     """The crates linked into the library, without build dependencies."""
-    listed = output_of("cargo", "tree", "--locked", "--offline", "--manifest-path", ROOT / "core/base/rust/Cargo.toml", "--edges", "no-build,no-dev", "--prefix", "none")
+    listed = output_of("cargo", "tree", "--workspace", "--locked", "--offline", "--manifest-path", ROOT / "core/base/rust/Cargo.toml", "--edges", "no-build,no-dev", "--prefix", "none")
     for name, version in sorted(set(re.findall(r"^(\S+) v(\S+)(?: \(\*\)| \(proc-macro\))*$", listed, re.MULTILINE))):
         yield component(name, version, "cargo")
 

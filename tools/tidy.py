@@ -20,13 +20,14 @@ GCC_ONLY = re.compile(r" -Winvalid-pch| -include \S*cmake_pch\S*| -f[a-z-]+(=\S+
 def checked_file(file, build):
     """Returns the file to check for a compiled one, or None."""
     is_generated = file.is_relative_to(build)
-    if "tests" in file.relative_to(build if is_generated else SOURCE).parts:
+    if any(part == "tests" or part.endswith("_tests.dir") for part in file.relative_to(build if is_generated else SOURCE).parts):
         return None
     if file.parent.name != "Unity":
         return None if is_generated else file
     # The static analyzer looks into included source files only if the unit has "UnifiedSource" in its name.
     unit = build / "tidy" / f"{file.parents[1].stem}-{file.stem}-UnifiedSource.cpp"
-    unit.write_text(re.sub(r"(?m)^#include.*", r"\g<0>  // NOLINT(bugprone-suspicious-include)", file.read_text()))
+    includes = [line for line in file.read_text().splitlines() if line.startswith("#include") and f'"{build}/' not in line]  # none that is generated
+    unit.write_text("".join(f"{line}  // NOLINT(bugprone-suspicious-include)\n" for line in includes))
     return unit
 
 

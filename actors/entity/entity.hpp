@@ -15,24 +15,12 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/entity/entity_dependencies.hpp"
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/faults.hpp"
-#include "actors/runtime/journal.hpp"
-#include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/pending_holds.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/reference_data.hpp"
-#include "actors/runtime/span_recorder.hpp"
-#include "actors/settings.hpp"
 #include "core/base/process/step.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/states/refold.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
@@ -77,28 +65,6 @@ struct handler_failed {
 /// entity → supervisor, on any termination. Carries the number of its last aggregate.
 struct entity_ended {
   std::uint64_t id = 0, incarnation = 0;
-};
-
-/// One per node. It outlives all entities.
-struct entity_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
-  fault_registry& faults;
-  random_source& random;
-  span_recorder& spans;
-  record_clock& records;
-  const locator& locations;
-  const std::shared_ptr<reference_data>& references;
-  bool keeps_creation_times;
-  std::vector<context_status>& contexts;
-  pending_holds& holds;
-  message_dispatcher& dispatcher;
-  actors::directory& directory;
-  const std::string& history;
 };
 
 class entity : public base_actor {

@@ -14,7 +14,7 @@
 #include <crema/record.hpp>
 #include "actors/background/global_projector.hpp"
 #include "actors/background/housekeeper.hpp"
-#include "actors/entity/entity.hpp"
+#include "actors/entity/entity_dependencies.hpp"
 #include "actors/messaging/admission.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"

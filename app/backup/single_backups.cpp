@@ -10,6 +10,7 @@
 #include "storage/backup/store_copier.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/purger.hpp"
 
 namespace crema::offsite {
 

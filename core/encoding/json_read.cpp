@@ -348,8 +348,6 @@ std::optional<rejection> check_value(const field_place& at, const void* holder) 
   return std::nullopt;
 }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 // Collects the read-only fields that a client sent back.
 class sent_back {
  public:

@@ -9,6 +9,8 @@ namespace crema {
 
 namespace {
 
+char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+
 // Insertions, deletions, replacements and swaps of neighbours, letter case aside ("optimal string alignment").
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::array<std::array<std::size_t, nearest_length_max + 1>, nearest_length_max + 1> d;

@@ -1,5 +1,4 @@
 #include "app/module/node_module.hpp"
-#include "config/settings.hpp"
 #include "modules/guests/guest_access.hpp"
 
 namespace crema::guests {

@@ -2,7 +2,7 @@
 
 #include <crema/phone_numbers.hpp>
 #include "app/module/node_module.hpp"
-#include "config/settings.hpp"
+#include "config/binder.hpp"
 #include "modules/phone_numbers/numbering_plan.hpp"
 
 namespace crema::phone_numbers {

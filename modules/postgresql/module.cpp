@@ -1,5 +1,5 @@
 #include "app/module/node_module.hpp"
-#include "config/settings.hpp"
+#include "config/binder.hpp"
 #include "modules/postgresql/postgresql_copy.hpp"
 
 namespace crema::postgresql {

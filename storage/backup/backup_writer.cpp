@@ -12,6 +12,7 @@
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
+#include "storage/kv/logged/purger.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/tables/format.hpp"

@@ -8,6 +8,7 @@
 #include "storage/backup/stored_history.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"

@@ -14,6 +14,8 @@
 #include "storage/backup/writer_conflict.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/logged/logged_store.hpp"
+#include "storage/kv/logged/purger.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/maintenance/progress_meter.hpp"

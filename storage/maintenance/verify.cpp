@@ -15,6 +15,7 @@
 #include "core/queries/book_sums.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/schedule_marks.hpp"
+#include "storage/maintenance/count_line.hpp"
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/record_batch.hpp"
@@ -514,11 +515,6 @@ constexpr std::array figures{
     figure{"deadLetters", "dead letters", &verify_report::dead_letters},
 };
 
-std::string count_line(std::uint64_t count, std::string_view of) {
-  const auto number = std::to_string(count);
-  return std::string(number.size() < 12 ? 12 - number.size() : 0, ' ').append(number).append("  ").append(of).append("\n");
-}
-
 void append_list(std::string& out, std::string_view name, const std::vector<std::string>& texts) {
   out.append(",\"").append(name).append("\":[");
   for (std::size_t i = 0; i < texts.size(); ++i) {
@@ -622,22 +618,6 @@ std::string to_json(const verify_report& report) {
   out += ",\"advice\":";
   append_json_text(out, advice_on(report));
   return out + "}\n";
-}
-
-std::string to_text(const restore_report& report) {
-  std::string out = std::to_string(report.records) + " records";
-  if (report.records > 0) out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time);
-  out += "\n";
-  for (const auto& [context, records] : report.records_of) out += count_line(records, "of " + context);
-  for (const auto& context : report.stopped)
-    out.append("stays stopped: ").append(context).append(with_program_name("; see: crema context start\n"));
-  for (const auto& service : report.paused)
-    out.append("calls are paused: ")
-        .append(service)
-        .append(with_program_name(", if the settings use it, until its data is reconciled; or see: crema calls resume\n"));
-  for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
-  for (const auto& what : report.inconsistent) out += "inconsistent: " + what + "\n";
-  return out;
 }
 
 }  // namespace crema::storage

@@ -5,6 +5,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "core/encoding/codec.hpp"
+#include "core/queries/book_sums.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "tests/actors/overdue_duties.hpp"

@@ -1,9 +1,11 @@
 // Views and finders that are added, changed or removed when data exist. Each is built while the node serves requests, and a query is either
 // rejected or correct.
 #include <algorithm>
+#include <caf/scheduler/test_coordinator.hpp>
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "actors/supervision/services.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"

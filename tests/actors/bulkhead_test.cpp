@@ -1,6 +1,7 @@
 // The bulkhead in front of a slow partner, in virtual time.
 #include <caf/send.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/scenarios.hpp"
 #include "tests/support/leaving_caller.hpp"
 
@@ -63,6 +64,39 @@ TEST_CASE("bulkhead: given one slot and one queued ask, when a third arrives, th
   CHECK(b->ok());
   CHECK(n.bulkhead().passed == 2);
   CHECK(n.bulkhead().state == actors::circuit_state::closed);
+  check_accounts(n);
+  check_at_rest(n);
+}
+
+TEST_CASE("bulkhead: given a limit of two errors in a row, then the second timeout opens the circuit until a timely probe closes it") {
+  auto s = gated(milliseconds(0));
+  s.faults_enabled = true;
+  auto& limits = s.contexts["ledger"].bulkhead;
+  limits.window_calls_min = 100;
+  limits.consecutive_errors = 2;
+  limits.open_time = milliseconds(10'000);
+  limits.half_open_probes = 1;
+  bulkhead_node n(s);
+  int ledger_number = 0;
+  const auto transfer_within = [&](milliseconds time) {
+    const auto p = transfer_of_a_new_account(n, std::to_string(++ledger_number));
+    n.advance(time);
+    return p;
+  };
+  const auto time_out = [&] {
+    REQUIRE(n.node().add_fault({{"target", "ledger"}, {"kind", "slow"}, {"delayMinMs", 600}, {"delayMaxMs", 600}, {"count", 1}}));
+    REQUIRE(transfer_within(milliseconds(1200))->answer.value().refused.value().kind == rejection_kind::timed_out);
+  };
+  time_out();
+  CHECK(transfer_within(milliseconds(1))->ok());
+  time_out();
+  CHECK(n.bulkhead().state == actors::circuit_state::closed);
+  time_out();  // after 500 ms, so the circuit has been open for 700 ms
+  n.advance(milliseconds(9250));
+  CHECK(is_refused(*transfer_within(milliseconds(100))));
+  CHECK(transfer_within(milliseconds(1))->ok());
+  CHECK(n.bulkhead().state == actors::circuit_state::closed);
+  CHECK(all_rows<ledger>(n, "ledger").size() == 2);
   check_accounts(n);
   check_at_rest(n);
 }

@@ -1,6 +1,7 @@
 // The cafeteria on a whole node in virtual time: chains, sagas, stopped contexts, crashes between any two steps.
 #include "behaviors/cafeteria/cafeteria.hpp"
 
+#include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"

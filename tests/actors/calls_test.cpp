@@ -4,6 +4,7 @@
 #include <set>
 
 #include "actors/calls/call_dispatcher.hpp"
+#include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 

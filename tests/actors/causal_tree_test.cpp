@@ -2,6 +2,7 @@
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"

@@ -5,9 +5,9 @@
 
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/runtime/record_ages.hpp"
-#include "app/testkit/virtual_node.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
+#include "testkit/virtual_node.hpp"
 
 namespace crema::actors::clock_test {
 

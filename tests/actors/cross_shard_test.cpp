@@ -48,6 +48,23 @@ struct three_sites : testing::stepped_shards {
 
 }  // namespace
 
+TEST_CASE("across shards: each shard has a bulkhead of its own, so three accept three times as many slow calls as one") {
+  const auto shards = GENERATE(shard_id{1}, shard_id{3});
+  actors::runtime_settings settings;
+  auto& stocks = settings.contexts["stock"];
+  stocks.slow_min = stocks.slow_max = 500ms;
+  stocks.bulkhead.concurrent_max = 2;
+  stocks.bulkhead.queued_max = 0;
+  testing::stepped_shards all(declare(), settings, shards);
+  std::vector<std::shared_ptr<testing::stepped_node::pending>> orders;
+  for (std::int64_t number = 1; number <= 9; ++number)
+    orders.push_back(
+        all[static_cast<shard_id>(number % shards)].send("order", {}, compose<place>(site{number}, basket{"Ann", {from_site(number)}})));
+  all.wait(1s);
+  CHECK(std::ranges::count_if(orders, [](const auto& o) { return o->ok(); }) == 2 * shards);
+  all.check_at_rest();
+}
+
 TEST_CASE("across shards: an order takes stock in three shards, and its trace and a metric say so") {
   three_sites w;
   const auto answer = w.place_order({from_site(1), from_site(2, 2), from_site(3, 4)});

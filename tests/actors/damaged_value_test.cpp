@@ -1,6 +1,7 @@
 // An unreadable stored value is never used for a decision or treated as absent, and other values stay available.
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/order.hpp"

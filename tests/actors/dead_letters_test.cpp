@@ -1,6 +1,7 @@
 // Which dead letters can be replayed, and that a replay has no duplicate effects.
 #include <nlohmann/json.hpp>
 
+#include "core/messages/completion.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"

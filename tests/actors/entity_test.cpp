@@ -1,7 +1,9 @@
 // One aggregate's life: found by number or key, gone and made anew, asleep and active, at its limits.
+#include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
 #include "tests/actors/scenarios.hpp"

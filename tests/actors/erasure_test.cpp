@@ -3,6 +3,7 @@
 
 #include <crema/system_builder.hpp>
 #include "core/messages/customer_principal.hpp"
+#include "storage/erasure/erasure.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"

@@ -1,6 +1,8 @@
 // Failures that escalate in the supervision tree: a whole context restarts, or the node exits.
+#include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::escalation_test {

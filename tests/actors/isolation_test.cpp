@@ -1,6 +1,7 @@
 // A failure is charged to the smallest unit that explains it. In virtual time, with the cafeteria: order asks payment, which asks sale.
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::isolation_test {

@@ -1,6 +1,8 @@
 // Any actor is killed at any moment: each caller gets one response, and the books balance.
+#include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::kill_test {

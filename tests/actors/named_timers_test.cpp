@@ -3,6 +3,7 @@
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/stepped_shards.hpp"
 

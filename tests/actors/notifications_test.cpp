@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/scenarios.hpp"
 

@@ -3,7 +3,8 @@
 #include <cmath>
 #include <queue>
 
-#include "app/testkit/seeds.hpp"
+#include "actors/supervision/services.hpp"
+#include "testkit/seeds.hpp"
 #include "tests/actors/carrier.hpp"
 #include "tests/actors/scenarios.hpp"
 #include "tests/support/leaving_caller.hpp"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"
+#include "actors/supervision/services.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
 

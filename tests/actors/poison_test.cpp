@@ -1,6 +1,7 @@
 // Handlers that throw (sometimes, always, within a chain, or while folding), and the resulting dead letters.
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"

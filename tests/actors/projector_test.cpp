@@ -1,5 +1,6 @@
 #include <crema/system_builder.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "storage/tables/projection.hpp"
 #include "tests/actors/stepped_shards.hpp"
 

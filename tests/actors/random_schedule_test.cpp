@@ -1,11 +1,13 @@
 // Each of 200 seeds determines a schedule: which actor runs next, when the disk commits, and which kills and stops occur.
 #include <algorithm>
+#include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <random>
 
-#include "app/testkit/seeds.hpp"
+#include "actors/supervision/services.hpp"
+#include "testkit/seeds.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::random_schedule_test {

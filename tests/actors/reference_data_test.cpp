@@ -5,8 +5,9 @@
 #include <catch2/catch.hpp>
 
 #include "actors/messaging/reference_message.hpp"
-#include "app/testkit/rng.hpp"
-#include "app/testkit/seeds.hpp"
+#include "actors/supervision/services.hpp"
+#include "testkit/rng.hpp"
+#include "testkit/seeds.hpp"
 #include "tests/actors/stepped_shards.hpp"
 #include "tests/support/price_list.hpp"
 

@@ -1,9 +1,11 @@
 // A context whose evolve changes: the refold, the scrub of its states, and the check before the upgrade.
+#include <caf/scheduler/test_coordinator.hpp>
 #include <nlohmann/json.hpp>
 
-#include "app/testkit/rng.hpp"
+#include "actors/supervision/services.hpp"
 #include "storage/maintenance/upgrade_report.hpp"
 #include "storage/tables/build_state.hpp"
+#include "testkit/rng.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/club.hpp"
 #include "tests/actors/stepped_shards.hpp"

@@ -1,6 +1,7 @@
 // Calls across restores: they keep key and bytes, stay paused, and resume in all shards.
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "storage/tables/history.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"

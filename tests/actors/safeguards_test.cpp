@@ -2,6 +2,7 @@
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/patient_asker.hpp"
 #include "tests/actors/scenarios.hpp"
 

@@ -1,5 +1,7 @@
 #include "tests/actors/scenarios.hpp"
 
+#include <caf/scheduler/test_coordinator.hpp>
+
 namespace crema::testing {
 
 std::int64_t count_ok(const answers& all) {

@@ -6,7 +6,6 @@
 
 #include <functional>
 
-#include "app/testkit/rng.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
@@ -16,6 +15,7 @@
 #include "behaviors/rewards/mission.hpp"
 #include "behaviors/rewards/rewards.hpp"
 #include "behaviors/rewards/wallet.hpp"
+#include "testkit/rng.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/test_system.hpp"
 

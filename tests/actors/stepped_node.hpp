@@ -7,19 +7,15 @@
 #include <string>
 #include <vector>
 
-#include "app/testkit/virtual_node.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
+#include "testkit/virtual_node.hpp"
 
 namespace crema::testing {
 
 class stepped_node : public virtual_node {
  public:
-  explicit stepped_node(system_declaration system, actors::runtime_settings settings = {}, std::shared_ptr<storage::store> disk = nullptr)
-      : virtual_node(std::move(system), std::move(settings),
-                     disk ? std::move(disk) : std::shared_ptr<storage::store>(storage::make_memory_store())) {
-    start();
-  }
+  explicit stepped_node(system_declaration system, actors::runtime_settings settings = {}, std::shared_ptr<storage::store> disk = nullptr);
 
   struct pending {
     std::optional<command_response> answer;  // the first one
@@ -41,13 +37,7 @@ class stepped_node : public virtual_node {
     r.time_limit = time_limit;
     return send(std::move(r));
   }
-  std::shared_ptr<pending> send(command_request r) {
-    auto p = std::make_shared<pending>();
-    node().ask(std::move(r), [p](command_response a) {
-      if (++p->answers == 1) p->answer = std::move(a);
-    });
-    return p;
-  }
+  std::shared_ptr<pending> send(command_request r);
   /// Sends and runs until idle. Requires a response.
   template <record Command>
   command_response ask(std::string_view context, std::optional<std::uint64_t> id, Command c, std::optional<idempotency_key> key = {}) {
@@ -67,20 +57,8 @@ class stepped_node : public virtual_node {
     const auto found = node().get({true, view}, id);
     return found ? std::optional<Row>(*found->row.as<Row>()) : std::nullopt;
   }
-  std::vector<std::string> event_names() {
-    std::vector<std::string> names;
-    event_query q;
-    q.limit = 10000;
-    for (const auto& e : node().events(q).events) names.emplace_back(e.event.type().name);
-    return names;
-  }
-  void switch_context(std::string_view name, bool running) {
-    const auto switched = std::make_shared<bool>(false);  // the callback may outlive this call if a test fails
-    node().switch_context(name, running, [switched](std::optional<rejection> why) { *switched = !why; });
-    run_until_idle();
-    for (int i = 0; i < 100 && !*switched; ++i) advance(std::chrono::milliseconds(1));
-    REQUIRE(*switched);
-  }
+  std::vector<std::string> event_names();
+  void switch_context(std::string_view name, bool running);
   std::uint64_t rows_in(storage::table t) { return disk()->read()->count(t); }
 };
 

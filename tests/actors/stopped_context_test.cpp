@@ -2,6 +2,7 @@
 // yet reports that it is starting.
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::stopped_context_test {

@@ -1,7 +1,9 @@
 // Ten thousand aggregates of one context fail simultaneously and repeatedly. Callers of other contexts must not be affected.
 #include <algorithm>
+#include <caf/scheduler/test_coordinator.hpp>
 #include <nlohmann/json.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::storm_test {

@@ -1,6 +1,7 @@
 // tell_all: each aggregate that a finder finds gets the command, in all shards, a page at a time.
 #include <crema/system_builder.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "storage/tables/build_state.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"

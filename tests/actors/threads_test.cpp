@@ -10,12 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include <crema/payments.hpp>
 #include <crema/system_builder.hpp>
-#include "actors/node.hpp"
-#include "actors/supervision/services.hpp"
-#include "app/testkit/disk/temporary_directory.hpp"
-#include "app/testkit/rules/map_rows.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
@@ -23,80 +18,44 @@
 #include "behaviors/cafeteria/sale.hpp"
 #include "core/base/process/watchdog.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "storage/node_store.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/rules/map_rows.hpp"
+#include "tests/actors/running_node.hpp"
 
 namespace crema::threads_test {
 
 using namespace crema::cafeteria;
+using testing::patience, testing::running_node;
 
 namespace {
 
-constexpr std::chrono::seconds patience{60};
-
-class silent_sink final : public notification_sink {
- public:
-  void deliver(outgoing_notification, std::function<void(delivery_report)> done) override { done({call_verdict::kind::succeeded}); }
+struct total {
+  std::int64_t total = 0;
+  static field_list fields() { return {field<&total::total>("total")}; }
 };
+struct bill : state<"bill", total> {};
+struct bill_opened : event<"BillOpened", total> {};
+struct open_bill : command<"open_bill", total> {};
+struct open_bill_forever : command<"open_bill_forever", total> {};
+struct charge : state<"charge", total> {};
+struct charged : event<"Charged", total> {};
+struct add_charge : command<"add_charge", total> {};
 
-struct bill : state<"bill", payments::page_url> {};
-struct bill_changed : event<"BillChanged", payments::page_url> {};
-struct open_bill : command<"open_bill"> {};
-struct open_bill_forever : command<"open_bill_forever"> {};
-struct show_page : command<"show_page", payments::page_url> {};
-
-result<outcome> decide(const bill& s, const open_bill&, const given& g) {
-  if (!g.reply<payments::checkout_requested>()) return payments::ask_for_payment(g, {1000, "KRW"}, "Coffee");
-  return record_event<bill_changed>(s);
+result<outcome> decide(const bill&, const open_bill& c, const given& g) {
+  if (g.replies.empty()) return ask<add_charge>(c).undone_by<add_charge>(total{-c.total});
+  return record_event<bill_opened>(c);
 }
-result<outcome> decide(const bill& s, const open_bill_forever&, const given& g) {
+result<outcome> decide(const bill& s, const open_bill_forever& c, const given& g) {
   while (!g.replies.empty()) std::this_thread::sleep_for(patience);
-  return decide(s, open_bill{}, g);
+  return decide(s, compose<open_bill>(c), g);
 }
-result<outcome> decide(const bill&, const show_page& c, const given&) { return record_event<bill_changed>(c); }
+result<outcome> decide(const charge& s, const add_charge& c, const given&) { return record_event<charged>(total{s.total + c.total}); }
 
-/// Bills that wait for their payment page.
 system_declaration billing() {
   system_builder s("billing");
-  s.context<bill>("bill", "bill", "bills")
-      .handles<open_bill, open_bill_forever, show_page>()
-      .records<bill_changed>()
-      .asks<payments::open_checkout>()
-      .on_create<open_bill>()
-      .pending_while([](const bill& b) { return b.page_url.empty(); });
-  payments::declare(s, "/bills/{number}");
-  s.whenever<payments::checkout_opened>().tell<show_page>();
+  s.context<bill>("bill", "bill", "bills").handles<open_bill, open_bill_forever>().records<bill_opened>().asks<add_charge>();
+  s.context<charge>("charge", "charge", "charges").handles<add_charge>().records<charged>();
   return std::move(s).build();
-}
-
-actors::runtime_settings billing_settings() {
-  actors::runtime_settings settings;
-  for (const auto& s : billing().settings) settings.system[s.name] = s.default_value;
-  settings.system["payment.provider"] = "toss";
-  return settings;
-}
-
-/// Answers each request with a new payment page.
-class prompt_toss final : public service_transport {
- public:
-  void send(const context_declaration&, const http_request& request, bool, const trace_context&, std::chrono::milliseconds,
-            std::function<void(exchange_report)> done) override {
-    auto payment = nlohmann::json::parse(request.body);
-    payment.update({{"paymentKey", "key"}, {"status", "READY"}, {"currency", "KRW"}, {"totalAmount", payment["amount"]}});
-    payment["checkout"]["url"] = "https://toss.example/pay";
-    done({http_response{200, {}, payment.dump()}});
-  }
-  std::string missing_setting(const context_declaration&) const override { return {}; }
-};
-
-// A node's real store, configured to flush constantly.
-std::unique_ptr<storage::store> open_store(const std::filesystem::path& directory) {
-  storage::node_store_options o;
-  o.state = {1ULL << 30U, 0, 512};
-  o.log.new_log_id = 1;
-  o.log.flush_bytes = 1;
-  o.log.log.segment_bytes = 64 << 10U;
-  o.filter_bytes = 65536;
-  return storage::open_node_store(directory, o);
 }
 
 /// A database in memory. At first, it loses every second transaction.
@@ -136,46 +95,16 @@ class unsteady_copy final : public view_copy {
   int commits_ = 0;
 };
 
-struct running_node {
-  explicit running_node(const std::filesystem::path& directory, bool faults = false, std::shared_ptr<view_copy> copy = {},
-                        actors::runtime_settings settings = {}, system_declaration declared = crema::cafeteria::cafeteria())
-      : system(std::move(declared)), disk(open_store(directory)) {
-    actors::node_dependencies parts;
-    parts.system = &system;
-    parts.store = disk.get();
-    parts.time = &time;
-    parts.metrics = &metrics;
-    parts.traces = &traces;
-    parts.sink = std::make_shared<silent_sink>();
-    parts.copy = std::move(copy);
-    parts.transport = std::make_shared<prompt_toss>();
+struct running_cafeteria : running_node {
+  explicit running_cafeteria(const std::filesystem::path& directory, bool faults = false, std::shared_ptr<view_copy> copy = {})
+      : running_node(directory, crema::cafeteria::cafeteria(), settings_for(faults), {.copy = std::move(copy)}) {}
+
+  static actors::runtime_settings settings_for(bool faults) {
+    actors::runtime_settings settings;
     settings.active_max = 400;  // aggregates sleep and wake all the time
     settings.faults_enabled = faults;
     if (faults) settings.poison_attempts = 1000;
-    node = std::make_unique<actors::node>(parts, settings);
-    node->start();
-    until([this] { return node->ready(); });
-  }
-
-  template <class Condition>
-  static void until(Condition condition) {
-    const auto deadline = std::chrono::steady_clock::now() + patience;
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() > deadline) FAIL("waited too long");
-      std::this_thread::yield();
-    }
-  }
-
-  template <record Command>
-  command_response ask(std::string_view context, std::optional<std::uint64_t> id, Command c) {
-    command_request r;
-    r.context = system.context_named(context).index;
-    r.id = id;
-    r.command = value::of(std::move(c));
-    r.time_limit = patience;
-    const auto answered = std::make_shared<std::promise<command_response>>();
-    node->ask(std::move(r), [answered](command_response a) { answered->set_value(std::move(a)); });
-    return answered->get_future().get();
+    return settings;
   }
 
   /// Orders of one phone number, as the finder sees them.
@@ -195,17 +124,6 @@ struct running_node {
     for (const auto& row : sales->rows) sum += row.row.as<sale>()->sum_amt;
     return sum;
   }
-  bool all_settled() const {
-    const auto& contexts = node->shared().contexts;
-    return std::all_of(contexts.begin(), contexts.end(), [](const auto& c) { return c.outbox.load() == 0; });
-  }
-
-  system_declaration system;
-  std::unique_ptr<storage::store> disk;
-  actors::system_clock time;
-  telemetry::metrics metrics;
-  telemetry::trace_ring traces{telemetry::trace_settings{}};
-  std::unique_ptr<actors::node> node;
 };
 
 }  // namespace
@@ -216,7 +134,7 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
   std::atomic<std::int64_t> standing{0}, missed{0};
   std::array<std::size_t, callers> ordered{};
   {
-    running_node n(directory.path);
+    running_cafeteria n(directory.path);
     std::atomic<bool> done{false};
     std::thread reader([&] {
       while (!done) {
@@ -262,7 +180,7 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
     CHECK(missed == 0);
     n.node->stop();
   }
-  const auto disk = open_store(directory.path);
+  const auto disk = testing::open_flushing_store(directory.path);
   const auto report = storage::verify(*disk, crema::cafeteria::cafeteria());
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
 }
@@ -273,7 +191,7 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
   std::atomic<std::int64_t> standing{0};
   std::atomic<int> not_taken{0};
   {
-    running_node n(directory.path, true);
+    running_cafeteria n(directory.path, true);
     std::atomic<bool> done{false};
     std::thread vandal([&] {
       for (int round = 0; !done; ++round) {
@@ -310,7 +228,7 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
     CHECK(n.counted() == standing);
     n.node->stop();
   }
-  const auto disk = open_store(directory.path);
+  const auto disk = testing::open_flushing_store(directory.path);
   const auto report = storage::verify(*disk, crema::cafeteria::cafeteria());
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
 }
@@ -318,14 +236,14 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
 TEST_CASE("threads: given a rule that never returns after its partner's step, then that step is undone, and the node can stop") {
   tests::temporary_directory directory;
   process::watchdog::configure({std::chrono::milliseconds(100)});
-  auto settings = billing_settings();
+  actors::runtime_settings settings;
   settings.threads = 1;  // it has spawned actors before it is lost
-  running_node n(directory.path, false, {}, settings, billing());
-  CHECK(n.ask("bill", {}, open_bill_forever{}).refused.value().kind == rejection_kind::failed);
+  running_node n(directory.path, billing(), settings);
+  CHECK(n.ask("bill", {}, compose<open_bill_forever>(total{1000})).refused.value().kind == rejection_kind::failed);
   CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("open_bill_forever of bill/1 did not return"));
   running_node::until([&] { return n.node->holds({}).at("holds").empty() && n.all_settled(); });
-  CHECK_FALSE(n.node->get({false, n.system.context_named("checkout").index}, 1));
-  CHECK_FALSE(n.ask("bill", {}, open_bill{}).refused);
+  CHECK(n.node->get({false, n.system.context_named("charge").index}, 1).value().row.as<charge>()->total == 0);
+  CHECK_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
   process::watchdog::configure({});
 }
 
@@ -333,7 +251,7 @@ TEST_CASE("threads: given a database that fails intermittently, while people ord
   tests::temporary_directory directory;
   const auto system = crema::cafeteria::cafeteria();
   const auto copy = std::make_shared<unsteady_copy>(system);
-  running_node n(directory.path, false, copy);
+  running_cafeteria n(directory.path, false, copy);
   std::vector<std::thread> customers;
   for (int t = 0; t < 2; ++t)
     customers.emplace_back([&, t] {
@@ -346,15 +264,6 @@ TEST_CASE("threads: given a database that fails intermittently, while people ord
   std::int64_t sold = 0;
   for (const auto& [id, row] : copy->committed().views.at(2).all()) sold += row.as<sale_page>()->amt;
   CHECK(sold == 2000);
-}
-
-TEST_CASE("threads: the payment page of a bill is committed at once, however long deferrable records may wait") {
-  auto settings = billing_settings();
-  settings.linger = 2 * patience;
-  const tests::temporary_directory directory;
-  running_node n(directory.path, false, {}, settings, billing());
-  REQUIRE_FALSE(n.ask("bill", {}, open_bill{}).refused);
-  running_node::until([&] { return !n.node->get({false, n.system.context_named("bill").index}, 1)->row.as<bill>()->page_url.empty(); });
 }
 
 }  // namespace crema::threads_test

@@ -1,6 +1,8 @@
 // Durable timers: each fires once, in order, also when the node or the timer service was down in between.
+#include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 
+#include "actors/supervision/services.hpp"
 #include "tests/actors/club.hpp"
 #include "tests/actors/scenarios.hpp"
 

@@ -1,4 +1,5 @@
 // A view that cannot apply an event says so, and loses nothing. Its context and the other views go on.
+#include "actors/supervision/services.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/test_system.hpp"

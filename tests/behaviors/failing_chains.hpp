@@ -13,8 +13,8 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "app/testkit/seeds.hpp"
-#include "app/testkit/sim/simulation.hpp"
+#include "testkit/seeds.hpp"
+#include "testkit/sim/simulation.hpp"
 
 namespace crema::testing {
 

@@ -4,8 +4,8 @@
 #include <catch2/catch.hpp>
 #include <optional>
 
-#include "app/testkit/rng.hpp"
-#include "app/testkit/seeds.hpp"
+#include "testkit/rng.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::cluster::bootstrap_test {
 

@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "app/testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/cluster/small_store.hpp"
 
 namespace crema::cluster::membership_test {

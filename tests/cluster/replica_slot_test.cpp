@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <functional>
 
-#include "app/testkit/disk/scratch_disk.hpp"
 #include "cluster/host/membership.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 #include "tests/cluster/small_store.hpp"
 
 namespace crema::cluster::replica_slot_test {

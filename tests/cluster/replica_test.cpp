@@ -2,10 +2,10 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "app/testkit/disk/scratch_disk.hpp"
 #include "cluster/member/member.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/write_set.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 #include "tests/cluster/small_store.hpp"
 
 namespace crema::cluster::replica_test {

@@ -18,13 +18,13 @@
 #include <string>
 #include <vector>
 
-#include "app/testkit/disk/temporary_directory.hpp"
-#include "app/testkit/rng.hpp"
 #include "cluster/member/system_environment.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/write_set.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/rng.hpp"
 #include "tests/cluster/small_store.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
 #include "tests/http/fake_facade.hpp"

@@ -6,8 +6,6 @@
 #include <chrono>
 #include <future>
 
-#include "app/testkit/disk/temporary_directory.hpp"
-#include "app/testkit/rng.hpp"
 #include "cluster/member/system_environment.hpp"
 #include "core/base/process/wake_batch.hpp"
 #include "core/encoding/codec.hpp"
@@ -16,6 +14,8 @@
 #include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/write_set.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/rng.hpp"
 #include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
 

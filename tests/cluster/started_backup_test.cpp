@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "cluster/replica.hpp"
 #include "storage/tables/restore_marks.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/cluster/small_store.hpp"
 
 namespace crema::cluster::started_backup_test {

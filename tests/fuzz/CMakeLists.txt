@@ -17,7 +17,7 @@ function(crema_fuzz name)
   set_tests_properties("fuzz: ${name}" PROPERTIES TIMEOUT 300)
 endfunction()
 
-crema_fuzz(http ${CMAKE_SOURCE_DIR}/app/testkit/sim/transport.cpp)
+crema_fuzz(http ${CMAKE_SOURCE_DIR}/testkit/sim/transport.cpp)
 crema_fuzz(json)
 crema_fuzz(journal)
 crema_fuzz(settings)

@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
-#include "app/testkit/sim/transport.hpp"
 #include "http/message/representation.hpp"
+#include "testkit/sim/transport.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"

@@ -2,9 +2,9 @@
 #include <cstdint>
 #include <string>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/tokens.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/fuzz/require.hpp"
 
 using namespace crema;

@@ -5,8 +5,6 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "app/testkit/sim/cluster/simulated_cluster.hpp"
-#include "app/testkit/sim/simulation.hpp"
 #include "storage/backup/backup_scheduler.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/restore/restore.hpp"
@@ -15,6 +13,8 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/maintenance/shard_set.hpp"
+#include "testkit/sim/cluster/simulated_cluster.hpp"
+#include "testkit/sim/simulation.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::sim {

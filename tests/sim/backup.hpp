@@ -10,7 +10,7 @@
 
 #include <cstdint>
 
-#include "app/testkit/sim/violations.hpp"
+#include "testkit/sim/violations.hpp"
 
 namespace crema::sim {
 

@@ -1,25 +1,17 @@
 #include "tests/sim/campaign.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <iomanip>
 #include <map>
-#include <set>
 #include <stdexcept>
 
-#include "app/testkit/sim/shrink.hpp"
-#include "examples/cafe/tests/workload.hpp"
-#include "tests/sim/backup.hpp"
+#include "testkit/sim/shrink.hpp"
 #include "tests/sim/isolation.hpp"
-#include "tests/sim/liveness.hpp"
 #include "tests/sim/outage.hpp"
-#include "tests/sim/shards.hpp"
 
 namespace crema::sim {
 
 namespace {
-
-using steady = std::chrono::steady_clock;
 
 struct tally {
   std::uint64_t runs = 0, requests = 0, granted = 0, records = 0, faults = 0, steps = 0, lives = 0, crossing = 0;
@@ -46,17 +38,17 @@ void tell(std::ostream& out, const tally& all, double seconds) {
 }
 
 // Reports a failed run: the reason, the faults, and how to reproduce it.
-void tell_failure(std::ostream& out, const workload& s, const run_plan& plan, const run_result& r) {
+void tell_failure(std::ostream& out, const campaign& c, const workload& s, const run_plan& plan, const run_result& r) {
   out << "seed " << plan.seed << " of " << s.system << " fails:\n";
   for (const auto& text : r.found.all()) out << "  " << text << '\n';
-  out << "faults: " << to_text(plan.faults) << '\n' << "again:  " << replay_command(s, plan) << std::endl;
+  out << "faults: " << to_text(plan.faults) << '\n' << "again:  " << replay_command(c, s, plan) << std::endl;
   auto fewer = plan;
   fewer.faults = shrink(plan.faults, [&](const fault_list& some) {
     auto other = plan;
     other.faults = some;
     return !run(s, other).found.none();
   });
-  if (fewer.faults.size() < plan.faults.size()) out << "with fewer faults: " << replay_command(s, fewer) << std::endl;
+  if (fewer.faults.size() < plan.faults.size()) out << "with fewer faults: " << replay_command(c, s, fewer) << std::endl;
 }
 
 place place_of_one_node(const campaign& c, std::uint64_t seed) {
@@ -89,7 +81,7 @@ void tell_journal(std::ostream& out, const final_state& end) {
 // Eleven has no factor in common with the number of systems, so each gets its share.
 bool passes_isolation(const campaign& c, const workload& s, std::uint64_t seed, std::ostream& out) {
   constexpr std::uint64_t one_in = 11;
-  if (seed % one_in != 0 || c.nodes > 1 || c.payments || c.unplaced || c.microservices || c.faults || c.broken) return true;
+  if (seed % one_in != 0 || c.nodes > 1 || !s.services.empty() || c.unplaced || c.microservices || c.faults || c.broken) return true;
   const auto found = run_isolation(s, seed);
   if (found.none()) return true;
   out << "seed " << seed << " of " << s.system << " fails:\n";
@@ -99,7 +91,7 @@ bool passes_isolation(const campaign& c, const workload& s, std::uint64_t seed, 
 }
 
 bool passes_outages(const campaign& c, const workload& s, std::uint64_t seed, std::ostream& out) {
-  if (!c.microservices || c.nodes <= 1 || c.payments || c.faults || c.broken) return true;
+  if (!c.microservices || c.nodes <= 1 || !s.services.empty() || c.faults || c.broken) return true;
   const auto found = run_outage(s, seed);
   if (found.none()) return true;
   out << "seed " << seed << " of " << s.system << " fails:\n";
@@ -108,113 +100,39 @@ bool passes_outages(const campaign& c, const workload& s, std::uint64_t seed, st
   return false;
 }
 
-// Lasts until the last seed has run and the time has elapsed.
-class stretch {
- public:
-  explicit stretch(const campaign& c) : campaign_(c) {}
-  bool has(std::uint64_t seed) const { return seed <= campaign_.last || steady::now() - began_ < std::chrono::minutes(campaign_.minutes); }
-  double seconds() const { return std::chrono::duration<double>(steady::now() - began_).count(); }
-
- private:
-  const campaign& campaign_;
-  const steady::time_point began_ = steady::now();
-};
-
-void tell(std::ostream& out, const shards_run& r, std::size_t nodes) {
-  out << r.calls << " calls, " << r.kills << " kills, " << r.restored << " restores, " << r.crossing << " asks to another shard";
-  if (nodes == 1) out << ", " << r.lost << " messages lost and " << r.doubled << " doubled on their way";
-  if (nodes > 1)
-    out << ", " << r.leased_reads << " reads under a lease, " << r.moves << " moves of replicas, " << r.power_cuts << " power cuts, "
-        << r.lost_disks << " disks lost";
-}
-
-std::optional<std::uint64_t> run_shards_campaign(const campaign& c, std::ostream& out) {
-  const stretch time(c);
-  shards_plan plan{c.first, c.shards, c.nodes};
-  if (!c.broken_in_shards.empty()) plan.broken = shards_canaries.at(c.broken_in_shards);
-  if (plan.broken == shards_canary::hold_lease_too_long) plan.nodes = std::max<std::size_t>(3, c.nodes);
-  if (plan.broken > shards_canary::hold_lease_too_long) plan.nodes = 1;
-  shards_run all;
-  for (; time.has(plan.seed); ++plan.seed) {
-    run_shards(plan, all);
-    if (!all.found.none()) {
-      out << "seed " << plan.seed << " fails:\n";
-      for (const auto& text : all.found.all()) out << "  " << text << '\n';
-      out << "again:  crema-sim --nodes " << plan.nodes << " --shards " << c.shards << " --replay " << plan.seed
-          << (plan.broken ? " --canary " : "") << c.broken_in_shards << std::endl;
-      return plan.seed;
-    }
-    if (!c.verbose) continue;
-    out << "up to seed " << plan.seed << ": ";
-    tell(out, all, plan.nodes);
-    out << std::endl;
-  }
-  out << plan.seed - c.first << " runs of " << c.shards << " shards, ";
-  tell(out, all, plan.nodes);
-  out << ": all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
-  return std::nullopt;
-}
-
-std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostream& out) {
-  const stretch time(c);
-  std::uint64_t seed = c.first, orders = 0, required = 0;
-  for (; time.has(seed); ++seed) {
-    const auto r = run_liveness(seed);
-    orders += r.requests;
-    required += r.required;
-    if (c.verbose || !r.found.none())
-      out << "seed " << seed << ": " << r.workload << ": " << r.granted << " of " << r.requests << " orders taken" << std::endl;
-    if (r.found.none()) continue;
-    for (const auto& text : std::set(r.found.all().begin(), r.found.all().end())) out << "  " << text << '\n';
-    out << "again:  crema-sim --liveness --replay " << seed << std::endl;
-    return seed;
-  }
-  out << seed - c.first << " runs, " << orders << " orders, of which " << required << " had to succeed: all is well (" << std::fixed
-      << std::setprecision(1) << time.seconds() << " s)\n";
-  return std::nullopt;
-}
-
-std::optional<std::uint64_t> run_backup_campaign(const campaign& c, std::ostream& out) {
-  const stretch time(c);
-  backup_run all;
-  auto seed = c.first;
-  for (; time.has(seed); ++seed) {
-    run_backup(seed, all);
-    if (all.found.none()) continue;
-    for (const auto& text : all.found.all()) out << "  " << text << '\n';
-    out << "again:  crema-sim --backup --replay " << seed << std::endl;
-    return seed;
-  }
-  out << seed - c.first << " runs, " << all.orders << " orders, " << all.erasures << " erasures, " << all.restores
-      << " restores: all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
-  return std::nullopt;
-}
-
 }  // namespace
 
 workload workload_of(const campaign& c, std::uint64_t seed) {
-  const auto workloads = c.payments ? std::vector{cafe::paying_workload()} : all_workloads();
-  if (c.system.empty()) return workloads[seed % workloads.size()];
-  for (const auto& s : workloads)
-    if (s.system == c.system) return s;
-  throw std::invalid_argument("there is no system '" + c.system + (c.payments ? "' with payments" : "' without --payments"));
+  const auto found = c.system.empty() ? c.workloads.begin() + static_cast<std::ptrdiff_t>(seed % c.workloads.size())
+                                      : std::ranges::find(c.workloads, c.system, &workload::system);
+  if (found == c.workloads.end()) throw std::invalid_argument("there is no system '" + c.system + "'; the café needs --payments");
+  auto s = *found;
+  if (!c.broken_rule.empty())
+    s.declare = [declare = s.declare, break_rule = s.canaries.at(c.broken_rule)] {
+      auto system = declare();
+      break_rule(system);
+      return system;
+    };
+  return s;
 }
 
 run_plan plan_of(const campaign& c, std::uint64_t seed) {
   const auto nodes = c.broken && is_of_clusters(*c.broken) ? std::max<std::size_t>(3, c.nodes) : c.nodes;
   const auto where = nodes > 1 ? place::on_cluster : place_of_one_node(c, seed);
+  const bool has_services = !workload_of(c, seed).services.empty();
   auto drawn = faults_of(seed, where);
-  if (c.payments) drawn = with_service_faults(with_skips_to_timers(std::move(drawn), seed), seed);
-  if (c.payments && where == place::in_memory && c.shards <= 1 && !c.microservices) drawn = with_restore(std::move(drawn), seed);
+  if (has_services) drawn = with_service_faults(with_skips_to_timers(std::move(drawn), seed), seed);
+  if (has_services && where == place::in_memory && c.shards <= 1 && !c.microservices) drawn = with_restore(std::move(drawn), seed);
   run_plan plan{seed, c.faults.value_or(drawn), c.broken, where == place::on_files, nodes};
   plan.shards = std::max<shard_id>(1, c.shards);
   plan.ignores_placements = c.unplaced;
   plan.splits = c.microservices;
-  if (c.payments && nodes == 1 && seed % 2 == 0) plan.stretch = 3;  // so that more orders are refunded while the dashboard and the bank act
+  if (has_services && nodes == 1 && seed % 2 == 0)
+    plan.stretch = 3;  // so that more orders are refunded while the dashboard and the bank act
   return plan;
 }
 
-std::string replay_command(const workload& s, const run_plan& plan) {
+std::string replay_command(const campaign& c, const workload& s, const run_plan& plan) {
   auto command = "crema-sim --system " + std::string(s.system) + " --replay " + std::to_string(plan.seed);
   if (!s.services.empty()) command += " --payments";
   if (plan.shards > 1) command += " --shards " + std::to_string(plan.shards);
@@ -224,13 +142,11 @@ std::string replay_command(const workload& s, const run_plan& plan) {
   if (plan.nodes > 1) command += " --nodes " + std::to_string(plan.nodes);
   command += " --faults " + to_text(plan.faults);
   if (plan.broken) command.append(" --canary ").append(name_of(*plan.broken));
+  if (!c.broken_rule.empty()) command += " --canary " + c.broken_rule;
   return command;
 }
 
 std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) {
-  if (c.liveness) return run_liveness_campaign(c, out);
-  if (c.backup) return run_backup_campaign(c, out);
-  if (c.runs_system_of_shards()) return run_shards_campaign(c, out);
   const stretch time(c);
   tally all;
   for (auto seed = c.first; time.has(seed); ++seed) {
@@ -247,7 +163,7 @@ std::optional<std::uint64_t> run_campaign(const campaign& c, std::ostream& out) 
     if (c.verbose)
       out << s.system << " seed " << seed << (plan.on_files ? " on files: " : ": ") << r.requests << " requests, " << r.records
           << " records, hash " << std::hex << r.hash << std::dec << ", struck by " << to_text(r.fired_faults) << std::endl;
-    if (!r.found.none()) tell_failure(out, s, plan, r);
+    if (!r.found.none()) tell_failure(out, c, s, plan, r);
     if (!r.found.none() || !passes_isolation(c, s, seed, out) || !passes_outages(c, s, seed, out)) return seed;
   }
   tell(out, all, time.seconds());

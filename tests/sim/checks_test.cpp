@@ -1,5 +1,5 @@
 // Each check can fail: given a synthetic final state that breaks its rule, it reports a violation.
-#include "app/testkit/sim/checks.hpp"
+#include "testkit/sim/checks.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -11,7 +11,7 @@
 #include <memory>
 #include <vector>
 
-#include "app/testkit/sim/cluster/simulated_cluster.hpp"
+#include "testkit/sim/cluster/simulated_cluster.hpp"
 #include "tests/sim/shards.hpp"
 
 namespace crema::sim {

@@ -11,8 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "app/testkit/sim/asked.hpp"
-#include "app/testkit/sim/sites/site.hpp"
+#include "actors/supervision/services.hpp"
+#include "testkit/sim/asked.hpp"
+#include "testkit/sim/sites/site.hpp"
 
 namespace crema::sim {
 

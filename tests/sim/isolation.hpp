@@ -7,8 +7,8 @@
 
 #include <cstdint>
 
-#include "app/testkit/sim/violations.hpp"
-#include "app/testkit/sim/workload.hpp"
+#include "testkit/sim/violations.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::sim {
 

@@ -6,9 +6,9 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "app/testkit/sim/cluster/simulated_cluster.hpp"
 #include "config/text_formats.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "testkit/sim/cluster/simulated_cluster.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::sim {

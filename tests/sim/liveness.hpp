@@ -15,7 +15,7 @@
 #include <cstdint>
 #include <string>
 
-#include "app/testkit/sim/violations.hpp"
+#include "testkit/sim/violations.hpp"
 
 namespace crema::sim {
 

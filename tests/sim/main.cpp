@@ -2,11 +2,16 @@
 #include <CLI/CLI.hpp>
 #include <charconv>
 #include <cstdio>
+#include <iomanip>
 #include <iostream>
 #include <optional>
+#include <set>
 
 #include "core/base/telemetry/log.hpp"
+#include "tests/sim/backup.hpp"
+#include "tests/sim/cafe/workload.hpp"
 #include "tests/sim/campaign.hpp"
+#include "tests/sim/liveness.hpp"
 #include "tests/sim/shards.hpp"
 
 namespace {
@@ -59,8 +64,77 @@ void take_seeds(campaign& c, const std::string& text) {
   if (c.last < c.first) throw std::invalid_argument("--seeds: the range " + text + " is empty");
 }
 
-void check_combination(const campaign& c, const std::string& canary_name) {
-  const bool is_system_of_shards = c.runs_system_of_shards();
+void tell(std::ostream& out, const shards_run& r, std::size_t nodes) {
+  out << r.calls << " calls, " << r.kills << " kills, " << r.restored << " restores, " << r.crossing << " asks to another shard";
+  if (nodes == 1) out << ", " << r.lost << " messages lost and " << r.doubled << " doubled on their way";
+  if (nodes > 1)
+    out << ", " << r.leased_reads << " reads under a lease, " << r.moves << " moves of replicas, " << r.power_cuts << " power cuts, "
+        << r.lost_disks << " disks lost";
+}
+
+std::optional<std::uint64_t> run_shards_campaign(const campaign& c, const std::string& canary_name, std::ostream& out) {
+  const stretch time(c);
+  shards_plan plan{c.first, c.shards, c.nodes};
+  if (!canary_name.empty()) plan.broken = shards_canaries.at(canary_name);
+  if (plan.broken == shards_canary::hold_lease_too_long) plan.nodes = std::max<std::size_t>(3, c.nodes);
+  if (plan.broken > shards_canary::hold_lease_too_long) plan.nodes = 1;
+  shards_run all;
+  for (; time.has(plan.seed); ++plan.seed) {
+    run_shards(plan, all);
+    if (!all.found.none()) {
+      out << "seed " << plan.seed << " fails:\n";
+      for (const auto& text : all.found.all()) out << "  " << text << '\n';
+      out << "again:  crema-sim --nodes " << plan.nodes << " --shards " << c.shards << " --replay " << plan.seed
+          << (plan.broken ? " --canary " : "") << canary_name << std::endl;
+      return plan.seed;
+    }
+    if (!c.verbose) continue;
+    out << "up to seed " << plan.seed << ": ";
+    tell(out, all, plan.nodes);
+    out << std::endl;
+  }
+  out << plan.seed - c.first << " runs of " << c.shards << " shards, ";
+  tell(out, all, plan.nodes);
+  out << ": all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> run_liveness_campaign(const campaign& c, std::ostream& out) {
+  const stretch time(c);
+  std::uint64_t seed = c.first, orders = 0, required = 0;
+  for (; time.has(seed); ++seed) {
+    const auto r = run_liveness(seed);
+    orders += r.requests;
+    required += r.required;
+    if (c.verbose || !r.found.none())
+      out << "seed " << seed << ": " << r.workload << ": " << r.granted << " of " << r.requests << " orders taken" << std::endl;
+    if (r.found.none()) continue;
+    for (const auto& text : std::set(r.found.all().begin(), r.found.all().end())) out << "  " << text << '\n';
+    out << "again:  crema-sim --liveness --replay " << seed << std::endl;
+    return seed;
+  }
+  out << seed - c.first << " runs, " << orders << " orders, of which " << required << " had to succeed: all is well (" << std::fixed
+      << std::setprecision(1) << time.seconds() << " s)\n";
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> run_backup_campaign(const campaign& c, std::ostream& out) {
+  const stretch time(c);
+  backup_run all;
+  auto seed = c.first;
+  for (; time.has(seed); ++seed) {
+    run_backup(seed, all);
+    if (all.found.none()) continue;
+    for (const auto& text : all.found.all()) out << "  " << text << '\n';
+    out << "again:  crema-sim --backup --replay " << seed << std::endl;
+    return seed;
+  }
+  out << seed - c.first << " runs, " << all.orders << " orders, " << all.erasures << " erasures, " << all.restores
+      << " restores: all is well (" << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
+  return std::nullopt;
+}
+
+void check_combination(const campaign& c, const std::string& canary_name, bool is_system_of_shards) {
   if (!canary_name.empty() && shards_canaries.contains(canary_name) != is_system_of_shards)
     throw std::invalid_argument("--canary " + canary_name +
                                 (is_system_of_shards ? " does not go with --shards" : " needs --shards, without --payments or --unplaced"));
@@ -86,10 +160,12 @@ int main(int argc, char** argv) {
   campaign c;
   std::string seeds, faults, broken;
   std::uint64_t replay = 0;
-  bool log = false;
+  bool log = false, payments = false, liveness = false, backup = false;
+  const auto paying = cafe::paying_workload();
   std::vector<std::string> systems{"cafe"};
   for (const auto& s : all_workloads()) systems.emplace_back(s.system);
   auto canaries = canary_names();
+  for (const auto& [name, rule] : paying.canaries) canaries.push_back(name);
   for (const auto& [name, rule] : shards_canaries) canaries.push_back(name);
   app.add_option("--system", c.system, "One system; without it the seeds take them in turn")->check(CLI::IsMember(systems));
   app.add_option("--seeds", seeds, "How many (N), or which (A-B); 1000 by default");
@@ -100,16 +176,16 @@ int main(int argc, char** argv) {
   app.add_flag("--on-files", c.on_files, "All runs on the store that nodes ship with, log and LMDB, on files that fail; else one in seven");
   app.add_option("--nodes", c.nodes, "All runs on clusters of so many nodes, with links that fail; 1 by default")
       ->check(CLI::IsMember({1, 3, 5}));
-  app.add_flag("--payments", c.payments, "The café, with a fake Stripe or Toss that lies");
+  app.add_flag("--payments", payments, "The café, with a fake Stripe or Toss that lies");
   app.add_option("--shards", c.shards, "So many shards: with --payments or --unplaced; else of a system whose every step crosses them")
       ->check(CLI::Range(2, 16));
   app.add_flag("--unplaced", c.unplaced, "Ignore the systems' placements, so that their chains, views and books cross shards")
       ->needs("--shards");
   app.add_flag("--microservices", c.microservices, "Split the systems at random. With --nodes, each microservice is killed in turn")
       ->excludes("--on-files", "--canary");
-  app.add_flag("--liveness", c.liveness, "Clusters under one lasting trouble each: what has a majority must go on")
+  app.add_flag("--liveness", liveness, "Clusters under one lasting trouble each: what has a majority must go on")
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards");
-  app.add_flag("--backup", c.backup, "Clusters with a continuous backup, which must restore what health has reported")
+  app.add_flag("--backup", backup, "Clusters with a continuous backup, which must restore what health has reported")
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards", "--liveness");
   app.add_flag("--verbose", c.verbose, "A line for each run");
   app.add_flag("--journal", c.journal, "A line for each record of each run");
@@ -120,9 +196,11 @@ int main(int argc, char** argv) {
     if (!seeds.empty()) take_seeds(c, seeds);
     if (!faults.empty()) c.faults = parse_faults(faults);
     c.broken = find_canary(broken);
-    if (c.broken && is_of_services(*c.broken)) c.payments = true;
-    check_combination(c, broken);
-    if (shards_canaries.contains(broken)) c.broken_in_shards = broken;
+    if (paying.canaries.contains(broken)) c.broken_rule = broken;
+    if (!c.broken_rule.empty() || (c.broken && is_of_services(*c.broken))) payments = true;
+    if (payments) c.workloads = {paying};
+    const bool is_system_of_shards = c.shards > 0 && !payments && !c.unplaced && !c.microservices;
+    check_combination(c, broken, is_system_of_shards);
     if (replay > 0) {
       c.first = c.last = replay;
       c.twice_one_in = 1;
@@ -131,6 +209,9 @@ int main(int argc, char** argv) {
     if (!log && std::freopen("/dev/null", "w", stderr) == nullptr) throw std::runtime_error("the log cannot be silenced");
     std::optional<console_log> console;
     if (log) console.emplace();
+    if (liveness) return run_liveness_campaign(c, std::cout) ? 1 : 0;
+    if (backup) return run_backup_campaign(c, std::cout) ? 1 : 0;
+    if (is_system_of_shards) return run_shards_campaign(c, broken, std::cout) ? 1 : 0;
     return run_campaign(c, std::cout) ? 1 : 0;
   } catch (const std::invalid_argument& e) {
     std::cout << "crema-sim: " << e.what() << '\n';

@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "app/testkit/sim/asked.hpp"
-#include "app/testkit/sim/checks.hpp"
-#include "app/testkit/sim/simulation.hpp"
-#include "app/testkit/sim/sites/node_steps.hpp"
-#include "app/testkit/sim/sites/site.hpp"
 #include "core/declaration/microservices.hpp"
+#include "testkit/sim/asked.hpp"
+#include "testkit/sim/checks.hpp"
+#include "testkit/sim/simulation.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/sites/site.hpp"
 
 namespace crema::sim {
 

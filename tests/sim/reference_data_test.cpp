@@ -1,9 +1,9 @@
 // A menu in several shards, under the faults of the simulation.
 #include <catch2/catch.hpp>
 
-#include "app/testkit/seeds.hpp"
-#include "app/testkit/sim/simulation.hpp"
 #include "storage/tables/reference_part.hpp"
+#include "testkit/seeds.hpp"
+#include "testkit/sim/simulation.hpp"
 #include "tests/support/price_list.hpp"
 
 namespace crema::sim::reference_data_test {

@@ -7,14 +7,15 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "app/testkit/local_shards.hpp"
-#include "app/testkit/seeds.hpp"
-#include "app/testkit/sim/sites/node_steps.hpp"
-#include "app/testkit/sim/transport.hpp"
+#include "actors/supervision/services.hpp"
 #include "core/encoding/json.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
+#include "testkit/local_shards.hpp"
+#include "testkit/seeds.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/transport.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/sim/workloads.hpp"
 

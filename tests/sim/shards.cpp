@@ -11,16 +11,17 @@
 
 #include "actors/messaging/ask_message.hpp"
 #include "actors/runtime/journal_message.hpp"
-#include "app/testkit/rng.hpp"
-#include "app/testkit/sim/canary.hpp"
-#include "app/testkit/sim/checks.hpp"
-#include "app/testkit/sim/sites/node_steps.hpp"
-#include "app/testkit/virtual_node.hpp"
+#include "actors/supervision/services.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/write_set.hpp"
+#include "testkit/rng.hpp"
+#include "testkit/sim/canary.hpp"
+#include "testkit/sim/checks.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/virtual_node.hpp"
 #include "tests/sim/faulty_cluster.hpp"
 #include "tests/sim/people_who_call.hpp"
 
@@ -202,7 +203,7 @@ class unreplicated_shards final : public shard_site {
     }
     shard_stores copies;
     for (auto& m : machines_) {
-      for (auto steps = random_.below(200); steps > 0; --steps) meanwhile(), take_step();
+      for (auto steps = random_.below(1000); steps > 0; --steps) meanwhile(), take_step();
       copies.push_back(copy_of(*m.disk));
     }
     return copies;

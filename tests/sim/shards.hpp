@@ -15,7 +15,7 @@
 #include <string>
 
 #include <crema/placement.hpp>
-#include "app/testkit/sim/violations.hpp"
+#include "testkit/sim/violations.hpp"
 
 namespace crema::sim {
 

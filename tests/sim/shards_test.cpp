@@ -7,10 +7,15 @@ namespace crema::sim::shards_test {
 
 namespace {
 
+// The canaries must be found within the seeds that run without them.
+constexpr std::uint64_t seeds_of_one_node = 200, seeds_of_three_nodes = 10;
+
+shard_id shards_of(std::uint64_t seed) { return static_cast<shard_id>(2 + seed % 3); }
+
 shards_run run_seeds(std::uint64_t seeds, std::size_t nodes) {
   shards_run all;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    run_shards({seed, static_cast<shard_id>(2 + seed % 3), nodes}, all);
+    run_shards({seed, shards_of(seed), nodes}, all);
     CAPTURE(seed);
     REQUIRE(all.found.all() == std::vector<std::string>{});
   }
@@ -25,9 +30,9 @@ void check_moving_replicas(std::uint64_t seeds, std::size_t nodes) {
 }
 
 bool is_found(shards_canary broken, std::size_t nodes, std::string_view violation) {
-  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? 200 : 60); ++seed) {
+  for (std::uint64_t seed = 1; seed <= (nodes == 1 ? seeds_of_one_node : seeds_of_three_nodes); ++seed) {
     shards_run run;
-    run_shards({seed, 3, nodes, broken}, run);
+    run_shards({seed, shards_of(seed), nodes, broken}, run);
     for (const auto& text : run.found.all())
       if (text.find(violation) != std::string::npos) return true;
   }
@@ -37,13 +42,12 @@ bool is_found(shards_canary broken, std::size_t nodes, std::string_view violatio
 }  // namespace
 
 TEST_CASE("shards: given nodes that are killed and links that lose, double and delay, then each chain and message is in effect once") {
-  constexpr std::uint64_t seeds = 200;
-  const auto all = run_seeds(seeds, 1);
-  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, all.crossing, all.undone, 4 * all.restored}) > seeds);
+  const auto all = run_seeds(seeds_of_one_node, 1);
+  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, all.crossing, all.undone, 4 * all.restored}) > seeds_of_one_node);
 }
 
 TEST_CASE("shards: given replicas that move among three nodes that fail in every way, then nothing is lost and no read is stale") {
-  check_moving_replicas(10, 3);
+  check_moving_replicas(seeds_of_three_nodes, 3);
 }
 
 TEST_CASE("shards: given replicas that move among five nodes that fail in every way, then nothing is lost and no read is stale",
@@ -61,11 +65,13 @@ TEST_CASE("shards: a node that forgets received messages is detected") {
 }
 
 TEST_CASE("shards: messages that are sent before their record is durable are detected") {
-  CHECK(is_found(shards_canary::send_before_durable, GENERATE(1U, 3U), " times, which was "));
+  CHECK(is_found(shards_canary::send_before_durable, 1, " times, which was "));
+  CHECK(is_found(shards_canary::send_before_durable, 3, "is half done"));
 }
 
 TEST_CASE("shards: a backup that is inconsistent across shards is detected") {
-  CHECK(is_found(shards_canary::back_up_without_cut, GENERATE(1U, 3U), " times, which was "));
+  CHECK(is_found(shards_canary::back_up_without_cut, 1, "is half done"));
+  CHECK(is_found(shards_canary::back_up_without_cut, 3, "does not balance"));
 }
 
 TEST_CASE("shards: a partner that undoes a step on a timeout is detected") {

@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 #include <sstream>
 
-#include "app/testkit/sim/shrink.hpp"
 #include "storage/layout/layout.hpp"
+#include "testkit/sim/shrink.hpp"
 #include "tests/sim/campaign.hpp"
 
 namespace crema::sim::simulation_test {

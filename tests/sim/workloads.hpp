@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "app/testkit/sim/workload.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::sim {
 

@@ -3,9 +3,9 @@
 #include <catch2/catch.hpp>
 #include <cerrno>
 
-#include "app/testkit/disk/scratch_disk.hpp"
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::failing_sync_test {
 

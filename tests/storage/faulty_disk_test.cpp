@@ -1,5 +1,5 @@
 // The simulated disk of other tests: which writes it keeps, loses and rejects, and that it exposes missing syncs.
-#include "app/testkit/disk/faulty_disk.hpp"
+#include "testkit/disk/faulty_disk.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -20,7 +20,7 @@
 #include <thread>
 #include <vector>
 
-#include "app/testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 
 namespace crema::faulty_disk_test {
 

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "app/testkit/disk/scratch_disk.hpp"
-#include "app/testkit/seeds.hpp"
 #include "storage/node_store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::storage::power_cut_test {
 

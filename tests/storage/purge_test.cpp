@@ -7,13 +7,15 @@
 #include <set>
 #include <sstream>
 
-#include "app/testkit/disk/scratch_disk.hpp"
 #include "storage/erasure/restored_erasures.hpp"
 #include "storage/kv/directory/marker_file.hpp"
+#include "storage/kv/lmdb/lmdb_store.hpp"
+#include "storage/kv/logged/purger.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/write_set.hpp"
+#include "testkit/disk/scratch_disk.hpp"
 
 namespace crema::storage::purge_test {
 

@@ -6,13 +6,13 @@
 #include <stdexcept>
 #include <thread>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/node_store.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::store_contract_test {
 

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <string>
 
-#include "app/testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::tests {
 

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import nothing_under_way, order_body, place
+from crema import nothing_under_way, order_body, place, wait_until
 from resources import create
 from wrk import wrk
 
@@ -145,8 +145,15 @@ def test_a_long_list_scrolls_to_its_end_and_stays_up_to_date(make_node, visit, t
     rows = page.get_by_role("region", name="Rows of orders")
     rows.evaluate("e => e.scrollTo(0, e.scrollHeight)")
     expect(page.get_by_role("link", name="1", exact=True)).to_be_visible()
-    last = place(node, phone)
-    page.get_by_role("button", name="1 new").click()
+    notice = page.get_by_role("button", name="new: to the top")
+
+    def notices_an_order():  # a page of rows that is still loading counts the order without a notice
+        nonlocal last
+        last = place(node, phone)
+        return notice.is_visible()
+
+    wait_until(notices_an_order, 30, "the notice of new rows", pause_s=0.5)
+    notice.click()
     expect(page.get_by_role("link", name=str(last), exact=True)).to_be_visible()
     node.kill9()
     node.start()

@@ -122,8 +122,19 @@ function(crema_precompile target)
 endfunction()
 crema_precompile(${crema_prefix}common_headers)
 
+# Large units save work, and small ones keep many cores busy. A package is the same on every machine.
+cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+set(files_max 0)
+if(cores GREATER_EQUAL 8 AND NOT CREMA_PACKAGED)
+  set(files_max 6)
+endif()
+set(CREMA_UNIT_FILES_MAX ${files_max} CACHE STRING "The most files that are compiled as one unit, or 0 for no limit")
+
 # So many files of a target (0: all) are compiled as one: most of the time goes into headers. Names in unnamed namespaces must differ among them.
 function(crema_compile_together target files precompiled)
+  if(CREMA_UNIT_FILES_MAX)
+    set(files ${CREMA_UNIT_FILES_MAX})
+  endif()
   if(CREMA_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     target_precompile_headers(${target} REUSE_FROM ${crema_prefix}${precompiled})
   endif()
@@ -144,9 +155,16 @@ function(crema_sources result root folder pattern)
   set(${result} ${sources} PARENT_SCOPE)
 endfunction()
 
+# For code that runs at startup or for an operator, or mostly waits: its compile time matters more than its speed.
+function(crema_seldom target)
+  if(NOT CREMA_PACKAGED)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og>)
+  endif()
+endfunction()
+
 # crema_unit(name folders… SELDOM): in a release, these folders are one library, so the templates that they share are compiled once.
 # Other builds keep them apart: a sanitizer builds only what it tests.
-# SELDOM: the code runs at startup or for an operator, so it is compiled with -Og.
+# SELDOM: see crema_seldom.
 function(crema_unit name)
   cmake_parse_arguments(arg SELDOM "" "" ${ARGN})
   if(NOT CREMA_UNITY OR NOT CMAKE_BUILD_TYPE STREQUAL Release)
@@ -156,18 +174,20 @@ function(crema_unit name)
   add_library(${name} STATIC)
   set_property(GLOBAL APPEND PROPERTY crema_archives ${name})
   crema_compile_together(${name} 0 common_headers)
-  if(arg_SELDOM AND NOT CREMA_PACKAGED)
-    target_compile_options(${name} PRIVATE -Og)
+  if(arg_SELDOM)
+    crema_seldom(${name})
   endif()
   foreach(folder ${arg_UNPARSED_ARGUMENTS})
     set_property(GLOBAL PROPERTY crema_unit_of_${folder} ${name})
   endforeach()
 endfunction()
 
-# crema_library(folder LINKS … PRIVATE_LINKS … HOT …): every .cpp below the folder, as one library; a/b is the target a_b.
+# crema_library(folder LINKS … PRIVATE_LINKS … APART … HOT … SELDOM): every .cpp below the folder, as one library; a/b is the target a_b.
+# APART: the files whose paths in the folder begin with one of these are a second unit, because they include other headers than the rest.
+# SELDOM: see crema_seldom.
 # HOT: these files are compiled with -O3, each by itself: in a large unit, the compiler soon stops inlining.
 function(crema_library folder)
-  cmake_parse_arguments(arg "" "" "LINKS;PRIVATE_LINKS;HOT" ${ARGN})
+  cmake_parse_arguments(arg SELDOM "" "LINKS;PRIVATE_LINKS;APART;HOT" ${ARGN})
   crema_sources(sources ${PROJECT_SOURCE_DIR} ${folder} *.cpp)
   set_property(GLOBAL APPEND PROPERTY crema_folders ${folder})
   string(REPLACE / _ name ${crema_prefix}${folder})
@@ -185,6 +205,16 @@ function(crema_library folder)
     crema_compile_together(${name} 0 common_headers)
     target_link_libraries(${name} PUBLIC crema_flags ${arg_LINKS} PRIVATE ${arg_PRIVATE_LINKS})
   endif()
+  if(arg_SELDOM)
+    crema_seldom(${name})
+  endif()
+  if(arg_APART AND NOT CREMA_UNIT_FILES_MAX)
+    set_target_properties(${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP main)
+    list(JOIN arg_APART | apart)
+    list(FILTER sources INCLUDE REGEX "/${folder}/(${apart})")
+    set_source_files_properties(${sources} PROPERTIES UNITY_GROUP apart)
+  endif()
   list(TRANSFORM arg_HOT PREPEND ${PROJECT_SOURCE_DIR}/${folder}/)
   set_source_files_properties(${arg_HOT} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O3> SKIP_PRECOMPILE_HEADERS ON)
 endfunction()
@@ -196,6 +226,7 @@ function(crema_behaviors)
   list(REMOVE_DUPLICATES systems)
   add_library(behaviors INTERFACE)
   list(TRANSFORM systems PREPEND behaviors/ OUTPUT_VARIABLE folders)
+  list(REMOVE_ITEM folders behaviors/cafeteria)  # the first run builds only that one
   crema_unit(systems_unit ${folders})
   foreach(system ${systems})
     crema_library(behaviors/${system} LINKS core modules_kakaotalk)
@@ -215,36 +246,36 @@ function(crema_public name)
   set_target_properties(crema_public_${name} PROPERTIES INTERFACE_LINK_LIBRARIES_DIRECT "${ARGN}")  # DIRECT: in this order
 endfunction()
 
-# core/base/rust links the crates. They are built once for all presets, beside the C++ code. What they need is fetched once; after that they build
-# without a network.
-function(crema_rust result)
+# crema_rust(name FOLDERS … AFTER …): builds the package crema-<name> of core/base/rust's workspace, and sets <name>_library to its static
+# library. Crates are built once for all presets. What they need is fetched once; after that they build without a network.
+# FOLDERS have its sources. AFTER: another such library, as only one cargo can run at a time.
+function(crema_rust name)
+  cmake_parse_arguments(arg "" AFTER FOLDERS ${ARGN})
   find_program(PROTOC protoc REQUIRED)
   execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/find-rust.sh OUTPUT_VARIABLE rust OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  set(crate ${PROJECT_SOURCE_DIR}/core/base/rust)
+  set(workspace ${PROJECT_SOURCE_DIR}/core/base/rust)
   set(target ${PROJECT_BINARY_DIR}/rust)
   if(PROJECT_IS_TOP_LEVEL)
     set(target ${PROJECT_SOURCE_DIR}/build/rust)
   endif()
-  set(sources)
-  foreach(folder core/base/rust cluster/raft modules/kafka/codec)
-    file(GLOB own CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/src/*.rs ${PROJECT_SOURCE_DIR}/${folder}/Cargo.*)
+  set(sources ${workspace}/Cargo.toml ${workspace}/Cargo.lock)
+  foreach(folder ${arg_FOLDERS})
+    file(GLOB own CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/src/*.rs ${PROJECT_SOURCE_DIR}/${folder}/Cargo.toml)
     list(APPEND sources ${own})
   endforeach()
   # Its messages name source files. The program must not differ with the place where it was built.
   string(ASCII 31 next)
   set(flags --remap-path-prefix=$ENV{HOME}=~${next}--remap-path-prefix=${PROJECT_SOURCE_DIR}=.)
-  add_custom_command(
-    OUTPUT ${target}/release/libcrema_rust.a
-    COMMAND ${CMAKE_COMMAND} -E env CARGO_ENCODED_RUSTFLAGS=${flags} RUSTC=${rust}/rustc PROTOC=${PROTOC} ${rust}/cargo build --release --locked --quiet --manifest-path ${crate}/Cargo.toml --target-dir ${target}
-    DEPENDS ${sources}
-    COMMENT "core/base/rust" VERBATIM)
   set(isolate ${PROJECT_SOURCE_DIR}/tools/cmake/isolate-rust.sh)
-  set(library ${PROJECT_BINARY_DIR}/libcrema_rust.a)
+  set(library ${PROJECT_BINARY_DIR}/libcrema_${name}.a)
   add_custom_command(
     OUTPUT ${library}
-    COMMAND ${isolate} ${target}/release/libcrema_rust.a ${library}
-    DEPENDS ${isolate} ${target}/release/libcrema_rust.a VERBATIM)
-  add_custom_target(${crema_prefix}rust DEPENDS ${library})
+    COMMAND ${CMAKE_COMMAND} -E env CARGO_ENCODED_RUSTFLAGS=${flags} RUSTC=${rust}/rustc PROTOC=${PROTOC}
+            ${rust}/cargo build --release --locked --quiet --package crema-${name} --manifest-path ${workspace}/Cargo.toml --target-dir ${target}
+    COMMAND ${isolate} ${target}/release/libcrema_${name}.a ${library}
+    DEPENDS ${isolate} ${sources} ${arg_AFTER}
+    COMMENT "Building the Rust package crema-${name}" VERBATIM)
+  add_custom_target(${crema_prefix}${name}_crate DEPENDS ${library})
   # A path instead of a target, so that only linking waits for it.
-  set(${result} ${library} PARENT_SCOPE)
+  set(${name}_library ${library} PARENT_SCOPE)
 endfunction()

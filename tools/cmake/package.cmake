@@ -39,15 +39,15 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/web DESTINATION share/crema COMPONENT de
         REGEX "/web/(node_modules|dist|generic|tests/[^/]+\\.test\\.ts|types\\.mjs|README\\.md)$" EXCLUDE)
 install(FILES $<TARGET_FILE:app_serve> DESTINATION lib/crema RENAME libcrema_serve.a COMPONENT dev)
 install(FILES $<TARGET_FILE:pages> DESTINATION lib/crema RENAME libcrema_pages.a COMPONENT dev)
-set(testing_archives app_testkit app_testkit_rules)
+set(testing_archives testkit testkit_rules modules_payments_testing modules_payments_testing_providers)
 list(REMOVE_ITEM engine_archives app_serve ${testing_archives})
 list(PREPEND engine_archives core storage actors http)  # as in Crema::serve
 list(REMOVE_DUPLICATES engine_archives)
 list(TRANSFORM engine_archives REPLACE ".+" "$<TARGET_FILE:\\0>")
-list(TRANSFORM testing_archives REPLACE ".+" "$<TARGET_FILE:\\0>")
+list(TRANSFORM testing_archives REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE testing_files)
 install(CODE "
-  set(engine_archives \"${engine_archives};${rust_library}\")
-  set(testing_archives \"${testing_archives}\")
+  set(engine_archives \"${engine_archives};${rust_library};${kafka_library}\")
+  set(testing_archives \"${testing_files}\")
   set(modules \"${modules}\")
   set(program \"$<TARGET_FILE:crema>\")
   set(ar \"${CMAKE_AR}\")
@@ -56,7 +56,7 @@ install(CODE "
   include(\"${here}/install_library.cmake\")" COMPONENT dev)
 # The targets that an installation needs, without the tests.
 list(TRANSFORM modules PREPEND modules_)
-add_custom_target(installable ALL DEPENDS crema pages app_testkit ${modules})
+add_custom_target(installable ALL DEPENDS crema pages ${testing_archives} ${modules})
 
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)  # the tests are not part of the package
 set(CPACK_GENERATOR DEB)

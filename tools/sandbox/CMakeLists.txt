@@ -1,8 +1,7 @@
-# The providers are compiled here again, so the sandbox does not wait for the test kit, and the kit stays one unit.
-file(GLOB sources CONFIGURE_DEPENDS *.cpp ${PROJECT_SOURCE_DIR}/app/testkit/providers/*.cpp)
+file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_executable(crema-sandbox ${sources})
 crema_compile_together(crema-sandbox 0 common_headers)
-target_link_libraries(crema-sandbox PRIVATE crema_flags core app_outbound Boost::headers CLI11::headers)
+target_link_libraries(crema-sandbox PRIVATE crema_flags modules_payments_testing_providers app_outbound Boost::headers CLI11::headers)
 set_target_properties(crema-sandbox PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS page.html)

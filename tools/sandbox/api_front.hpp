@@ -6,7 +6,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "app/testkit/providers/provider_api.hpp"
+#include "modules/payments/testing/providers/provider_api.hpp"
 #include "tools/sandbox/fault_set.hpp"
 #include "tools/sandbox/scheduler.hpp"
 

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "app/testkit/rng.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::sim {
 

@@ -2,8 +2,8 @@
 
 #include <cmath>
 
-#include "app/testkit/providers/stripe_account.hpp"
-#include "app/testkit/providers/toss_account.hpp"
+#include "modules/payments/testing/providers/stripe_account.hpp"
+#include "modules/payments/testing/providers/toss_account.hpp"
 
 namespace crema::sim {
 

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "app/testkit/providers/provider_account.hpp"
+#include "modules/payments/testing/providers/provider_account.hpp"
 #include "tools/sandbox/delivery_queue.hpp"
 #include "tools/sandbox/fault_set.hpp"
 

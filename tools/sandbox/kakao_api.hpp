@@ -1,7 +1,7 @@
 // NHN Cloud's AlimTalk API v2.3. It accepts any app key, sender key and template. Its errors have the status 200.
 #pragma once
 
-#include "app/testkit/providers/provider_api.hpp"
+#include "modules/payments/testing/providers/provider_api.hpp"
 
 namespace crema::sim {
 

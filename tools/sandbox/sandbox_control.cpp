@@ -1,5 +1,5 @@
 // The routes below /sandbox. README.md describes them.
-#include "app/testkit/providers/stripe_account.hpp"
+#include "modules/payments/testing/providers/stripe_account.hpp"
 #include "tools/sandbox/sandbox.hpp"
 
 namespace crema::sim {

@@ -4,13 +4,13 @@
 #include <algorithm>
 
 #include <crema/testing/expect.hpp>
-#include "app/testkit/sim/workload.hpp"
 #include "behaviors/breakfast/catalog.hpp"
 #include "behaviors/breakfast/customer.hpp"
 #include "behaviors/breakfast/delivery.hpp"
 #include "behaviors/breakfast/order.hpp"
 #include "behaviors/breakfast/pay.hpp"
 #include "behaviors/breakfast/views.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::breakfast {
 

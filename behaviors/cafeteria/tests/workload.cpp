@@ -1,12 +1,12 @@
 // The cafeteria workload. Order, payment, drink and sale agree, a ledger's last row matches its sale, and nothing is counted twice.
 #include "behaviors/cafeteria/cafeteria.hpp"
 
-#include "app/testkit/sim/workload.hpp"
 #include "behaviors/cafeteria/customercenter.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/payment.hpp"
 #include "behaviors/cafeteria/sale.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::cafeteria {
 

@@ -4,13 +4,13 @@
 #include <map>
 
 #include <crema/testing/expect.hpp>
-#include "app/testkit/sim/workload.hpp"
 #include "behaviors/hotel/alarm.hpp"
 #include "behaviors/hotel/book.hpp"
 #include "behaviors/hotel/calendar.hpp"
 #include "behaviors/hotel/mypage.hpp"
 #include "behaviors/hotel/pay.hpp"
 #include "behaviors/hotel/room.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::hotel {
 

@@ -2,11 +2,11 @@
 #include "behaviors/preorder/preorder.hpp"
 
 #include <crema/testing/expect.hpp>
-#include "app/testkit/sim/workload.hpp"
 #include "behaviors/preorder/my_reservation.hpp"
 #include "behaviors/preorder/payment.hpp"
 #include "behaviors/preorder/receipt.hpp"
 #include "behaviors/preorder/reservation.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::preorder {
 

@@ -2,12 +2,12 @@
 #include "behaviors/rewards/rewards.hpp"
 
 #include <crema/testing/expect.hpp>
-#include "app/testkit/sim/workload.hpp"
 #include "behaviors/rewards/gift.hpp"
 #include "behaviors/rewards/mission.hpp"
 #include "behaviors/rewards/mypage.hpp"
 #include "behaviors/rewards/reward.hpp"
 #include "behaviors/rewards/wallet.hpp"
+#include "testkit/sim/workload.hpp"
 
 namespace crema::rewards {
 

@@ -1,14 +1,14 @@
 // A café in Seoul, tested through a node's HTTP API in virtual time. The clock starts on Thursday, 2021-02-25, at 13:00 local time.
 // Money in won is written as a plain number here, in requests and in responses.
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <set>
 
 #include <crema/testing/test_node.hpp>
-#include "examples/cafe/src/drink.hpp"
-#include "examples/cafe/src/report.hpp"
-#include "examples/cafe/src/system.hpp"
-#include "examples/cafe/tests/samples.hpp"
+#include "catch.hpp"
+#include "drink.hpp"
+#include "report.hpp"
+#include "samples.hpp"
+#include "system.hpp"
 
 namespace cafe::cafe_test {
 
@@ -169,7 +169,7 @@ TEST_CASE("a product is not sold without its required choice") {
   const auto plain_latte = R"({"lines": [{"productId": 1, "qty": 1}], "amt": 4500})"_json;
   c.sell({{"paymentMethod", "Counter"}});
   for (const auto* path : {"/orders", "/orders/1/amend"}) CHECK(c.refusal(path, plain_latte) == "422 lines[0].options");
-  CHECK_THAT(c.detail, Catch::Contains("heat"));
+  CHECK(c.detail.find("heat") != std::string::npos);
   c.send("PATCH", "/products/1", R"({"requiredGroups": []})"_json);
   c.sell(plain_latte);
 }

@@ -1,9 +1,8 @@
-#include "examples/cafe/src/drink.hpp"
-
-#include <catch2/catch.hpp>
+#include "drink.hpp"
 
 #include <crema/testing/given_when_then.hpp>
-#include "examples/cafe/src/system.hpp"
+#include "catch.hpp"
+#include "system.hpp"
 
 namespace cafe::drink_test {
 

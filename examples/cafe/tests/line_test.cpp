@@ -1,9 +1,8 @@
-#include "examples/cafe/src/line.hpp"
+#include "line.hpp"
 
-#include <catch2/catch.hpp>
-
-#include "examples/cafe/src/wording.hpp"
-#include "examples/cafe/tests/samples.hpp"
+#include "catch.hpp"
+#include "samples.hpp"
+#include "wording.hpp"
 
 namespace cafe::line_test {
 

@@ -1,13 +1,13 @@
-// The order's rules with a payment provider. paying_flow_test.cpp runs the whole system.
-#include <catch2/catch.hpp>
+// The order's rules with a payment provider.
 #include <string>
 #include <vector>
 
 #include <crema/payments.hpp>
 #include <crema/testing/given_when_then.hpp>
-#include "examples/cafe/src/drink.hpp"
-#include "examples/cafe/src/system.hpp"
-#include "examples/cafe/tests/samples.hpp"
+#include "catch.hpp"
+#include "drink.hpp"
+#include "samples.hpp"
+#include "system.hpp"
 
 namespace cafe::order_test {
 
@@ -51,7 +51,7 @@ TEST_CASE("order: an amount below the provider's minimum is called too small") {
   auto sweet = coffee;
   sweet.price = krw(40);
   const auto refused = with_provider().with_reference(dal).with_reference(sweet).when(compose<place_order>(two_coffees, amt{krw(80)}));
-  CHECK_THAT(refused.why().detail, Catch::Contains("too small"));
+  CHECK(refused.why().detail.find("too small") != std::string::npos);
 }
 
 TEST_CASE("order: an order is pending until it has its page, and shows the page only while it waits") {

@@ -1,9 +1,9 @@
 // Values that the café's tests share.
 #pragma once
 
-#include "examples/cafe/src/menu.hpp"
-#include "examples/cafe/src/placing.hpp"
-#include "examples/cafe/src/shop.hpp"
+#include "menu.hpp"
+#include "placing.hpp"
+#include "shop.hpp"
 
 namespace cafe {
 

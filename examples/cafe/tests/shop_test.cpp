@@ -1,8 +1,8 @@
 // Rules of the menu.
-#include <catch2/catch.hpp>
 
 #include <crema/testing/given_when_then.hpp>
-#include "examples/cafe/tests/samples.hpp"
+#include "catch.hpp"
+#include "samples.hpp"
 
 namespace cafe::shop_test {
 

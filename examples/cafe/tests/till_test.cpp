@@ -1,10 +1,9 @@
 // The till's business day under closings, wrong clocks and a change of currency.
-#include "examples/cafe/src/till.hpp"
-
-#include <catch2/catch.hpp>
+#include "till.hpp"
 
 #include <crema/testing/given_when_then.hpp>
-#include "examples/cafe/tests/samples.hpp"
+#include "catch.hpp"
+#include "samples.hpp"
 
 namespace cafe::till_test {
 

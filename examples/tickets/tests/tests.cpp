@@ -1,3 +1,4 @@
+#include <crema/payments/testing.hpp>
 #include <crema/testing.hpp>
 #include <set>
 
@@ -64,12 +65,12 @@ void simulate_payments() {
       .seeds(10)
       .values("seats", {R"(["A1"])", R"(["B1","B2"])"})
       .may_never_accept<pay_order>()
-      .payments([](const system_data& end) {
+      .services(crema::payments::fake_providers([](const system_data& end) {
         std::map<std::uint64_t, std::int64_t> prices;
         for (const auto& [id, o] : end.rows<order>())
           if (o.status == order_status::paid) prices[id] = 15000 * std::ssize(o.seats);
         return prices;
-      })
+      }))
       .run();
 }
 

@@ -23,7 +23,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/testing/expect.hpp>
-#include <crema/testing/fake_service.hpp>
+#include <crema/testing/fake_services.hpp>
 #include <crema/testing/system_data.hpp>
 
 namespace crema::testing {
@@ -85,12 +85,8 @@ class simulation {
   simulation& service(std::string name) {
     return service(std::move(name), [](service_environment& world) { return std::make_unique<Fake>(world); });
   }
-
-  /// For a system with payments::declare(): simulates Stripe and Toss, their customers and the merchant. `standing` returns the price
-  /// of each order still in effect, in minor units, by its number. The check is that each is paid once, and that the takings and the open
-  /// items add up to the provider's net.
-  /// Unless setting() or currency() say otherwise, the seeds cover both providers, and the currency is KRW.
-  simulation& payments(std::function<std::map<std::uint64_t, std::int64_t>(const system_data&)> standing);
+  /// Simulates the services of a module, such as payments::fake_providers(). service(), setting() and currency() take precedence.
+  simulation& services(fake_services of_module);
 
   /// Checked at the end of each run. `check` throws if the invariant does not hold, for example by expect().
   simulation& invariant(std::string name, std::function<void(const system_data&)> check);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/kv/lmdb/lmdb_store.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/tables/format.hpp"
 

@@ -23,6 +23,7 @@
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/layout/schedule_marks.hpp"
+#include "storage/maintenance/count_line.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/queries/queries.hpp"
@@ -536,6 +537,22 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
   if (copies.size() > 1) copy_reference_parts(data_target(copies), system);
   for (const auto& s : copies) end_initialization(*s);
   return report;
+}
+
+std::string to_text(const restore_report& report) {
+  std::string out = std::to_string(report.records) + " records";
+  if (report.records > 0) out += "; the last event kept is " + std::to_string(report.last_offset) + ", of " + to_iso_text(report.last_time);
+  out += "\n";
+  for (const auto& [context, records] : report.records_of) out += count_line(records, "of " + context);
+  for (const auto& context : report.stopped)
+    out.append("stays stopped: ").append(context).append(with_program_name("; see: crema context start\n"));
+  for (const auto& service : report.paused)
+    out.append("calls are paused: ")
+        .append(service)
+        .append(with_program_name(", if the settings use it, until its data is reconciled; or see: crema calls resume\n"));
+  for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
+  for (const auto& what : report.inconsistent) out += "inconsistent: " + what + "\n";
+  return out;
 }
 
 }  // namespace crema::storage

@@ -236,7 +236,7 @@ std::optional<open_marker> read_mark(MDB_txn* txn) {
     mark.file.inode = in.fixed64();
     mark.file.birth_time_ns = in.fixed64();
     const auto told = in.fixed64();
-    return told == checksum(all.substr(0, all.size() - 8), 0) ? std::optional(mark) : std::nullopt;
+    return told == XXH3_64bits(all.data(), all.size() - 8) ? std::optional(mark) : std::nullopt;
   } catch (const decode_error&) { return std::nullopt; }
 }
 
@@ -244,7 +244,7 @@ void write_mark(MDB_txn* txn, const open_marker& mark) {
   std::string bytes(1, mark.open ? '\1' : '\0');
   wire::put_fixed64(bytes, mark.file.inode);
   wire::put_fixed64(bytes, mark.file.birth_time_ns);
-  wire::put_fixed64(bytes, checksum(bytes, 0));
+  wire::put_fixed64(bytes, XXH3_64bits(bytes.data(), bytes.size()));
   auto key = to_val(open_marker_key);
   MDB_val value{bytes.size(), bytes.data()};
   check(mdb_put(txn, main_table(txn), &key, &value, 0), "write the data file's in-use marker");

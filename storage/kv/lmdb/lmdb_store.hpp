@@ -11,26 +11,10 @@
 #include <functional>
 #include <memory>
 
+#include "storage/settings.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
-
-/// Names a damaged entry for an operator. The store does not know what its keys mean, and they may contain personal data.
-using entry_namer = std::string (*)(table, std::string_view key);
-inline std::string name_by_table(table t, std::string_view) { return "an entry in '" + std::string(name_of(t)) + "'"; }
-
-struct lmdb_options {
-  std::uint64_t map_bytes_max = 64ULL << 30U;      ///< what the data file may grow to; address space, not memory
-  std::uint64_t reserve_bytes = 256ULL << 20U;     ///< a commit that finds less free disk space is refused as `full`; 0: not checked
-  unsigned readers_max = 512;                      ///< snapshots at one time
-  std::uint64_t preallocate_bytes = 64ULL << 20U;  ///< disk space reserved ahead of what is used; 0: none
-  bool read_only = false;                          ///< creates, locks and writes nothing: for read-only media
-  bool to_restore = false;                         ///< into a new directory, which is not served before that has ended
-  bool must_exist = false;                         ///< fail instead of creating a store
-  std::uint64_t map_reserve_bytes = 32ULL << 20U;  ///< part of map_bytes_max kept for work in progress; at most a quarter
-  entry_namer name_entry = name_by_table;
-  std::function<void()> on_damage = [] {};  ///< a read or a scrub has found some; called on its thread
-};
 
 /// Opens or creates the store in `directory`. store::integrity_warning reports data that may be inconsistent. Throws storage_error: locked
 /// (by another process), unsupported (a network file system), format (not a store), corrupt, full, io.

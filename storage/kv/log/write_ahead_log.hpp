@@ -28,6 +28,8 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/settings.hpp"
+
 namespace crema::storage {
 
 /// What an entry is. FROZEN.
@@ -60,20 +62,6 @@ struct owned_entry {
 struct stream_contents {
   std::string note;                  ///< the latest
   std::vector<owned_entry> entries;  ///< in order, without gaps
-};
-
-/// Calls `sync` once, and may measure or delay it.
-using sync_runner = std::function<void(const std::function<void()>& sync)>;
-
-struct log_options {
-  std::uint64_t segment_bytes = 16ULL << 20U;  ///< an entry that is longer gets a segment of its own
-  std::uint64_t reserve_bytes = 0;             ///< free disk space that a new segment must leave
-  std::uint64_t kept_bytes = 0;                ///< maximum size of retained, released segments
-  std::uint64_t retention_free_bytes_min = 0;  ///< they are deleted below this much free disk space
-  bool read_only = false;                      ///< nothing is made or written
-  bool ahead = true;                           ///< the next segment is made ready by a thread of its own; false: when it is needed
-  sync_runner run_sync = [](const std::function<void()>& sync) { sync(); };
-  std::function<void()> on_purge = [] {};  ///< a purge can go on, and needs compact(). Called on any thread
 };
 
 struct log_usage {

@@ -27,6 +27,7 @@
 #include "core/base/process/loop_pool.hpp"
 #include "storage/kv/log/shared_log.hpp"
 #include "storage/kv/logged/purger.hpp"
+#include "storage/settings.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -50,29 +51,6 @@ struct state_position {
 /// Nothing where none was ever written. Throws storage_error (corrupt).
 std::optional<state_position> read_state_position(const snapshot& state);
 void put_state_position(transaction& state, const state_position& place);
-
-class commit_buffer;
-
-struct logged_options {
-  log_options log;
-  std::uint64_t new_log_id = 0;                    ///< random; of a log that is made
-  std::uint64_t flush_bytes = 32ULL << 20U;        ///< of a memtable; 0: each commit is flushed before it ends
-  std::uint64_t memory_bytes_max = 128ULL << 20U;  ///< of both memtables
-  std::uint64_t snapshot_bytes_max = 1ULL << 30U;  ///< flushed while one snapshot is read; at least 2 × memory_bytes_max
-  bool flush_in_background = true;                 ///< on a background thread; false: inside the triggering commit
-  /// For a restore: commits are not logged. A crash, or a failed flush at the close, loses the latest ones; so reopen it, and look.
-  bool skips_log = false;
-  /// Called on the flushing thread, with the reason, when a flush runs out of space. The flush is retried later.
-  std::function<void(const std::string&)> on_disk_full;
-  /// Likewise for any other flush error, after which no writes are possible. Every acknowledged change is in the log.
-  std::function<void(const std::string&)> on_failure;
-  /// Opens what copy_to of the state store made, to write to it.
-  std::function<std::shared_ptr<store>(const std::filesystem::path&)> open_copy;
-  purge_options purge;
-  std::shared_ptr<commit_buffer> recent_commits;      ///< gets each commit, also those that are replayed; may be null
-  std::shared_ptr<shared_log> node_log;               ///< null: the store has a log of its own
-  std::shared_ptr<process::loop_pool> flush_threads;  ///< null: likewise. See make_flush_threads()
-};
 
 /// Threads that flush and purge stores.
 std::shared_ptr<process::loop_pool> make_flush_threads(std::size_t count);

@@ -15,6 +15,7 @@
 
 #include "core/base/process/loop_pool.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
+#include "storage/settings.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -33,13 +34,6 @@ std::string stored_erasure_list(const snapshot& now);
 
 /// Makes a backup known to the data in `directory`. Throws storage_error.
 void register_backup(const std::filesystem::path& directory, const std::filesystem::path& backup);
-
-struct purge_options {
-  std::filesystem::path directory;               ///< of the data; empty: the store is never purged
-  std::vector<std::filesystem::path> leftovers;  ///< are deleted
-  std::function<void(const store&)> on_purge;    ///< purges other files; may throw
-  std::function<void(const std::string&)> on_error = [](const std::string&) {};
-};
 
 /// Thread-safe.
 class purger {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "app/testkit/rng.hpp"
-#include "app/testkit/seeds.hpp"
+#include "testkit/rng.hpp"
+#include "testkit/seeds.hpp"
 #include "tests/core/feed/listed_source.hpp"
 
 namespace crema::shard_index_test {

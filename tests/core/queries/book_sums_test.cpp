@@ -5,8 +5,8 @@
 #include <utility>
 
 #include <crema/system_builder.hpp>
-#include "app/testkit/rng.hpp"
 #include "core/encoding/codec.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::book_sums_test {
 

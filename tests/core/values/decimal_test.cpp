@@ -4,7 +4,7 @@
 #include <string>
 
 #include <crema/decimal.hpp>
-#include "app/testkit/rng.hpp"
+#include "testkit/rng.hpp"
 
 namespace crema::decimal_test {
 

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "app/testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::identity::audit_log_test {
 

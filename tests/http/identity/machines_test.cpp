@@ -5,7 +5,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "app/testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::identity::machines_test {
 

@@ -4,8 +4,8 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "http/identity/development_tokens.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::identity::tokens_test {
 

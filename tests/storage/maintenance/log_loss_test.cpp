@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/log/segment.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::log_loss_test {
 

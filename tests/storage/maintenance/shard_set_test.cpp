@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::shard_set_test {

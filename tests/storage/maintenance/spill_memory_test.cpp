@@ -6,7 +6,7 @@
 #include <fstream>
 #include <string>
 
-#include "app/testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::spill_memory_test {
 

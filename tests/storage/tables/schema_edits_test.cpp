@@ -5,11 +5,11 @@
 #include <map>
 #include <memory>
 
-#include "app/testkit/rng.hpp"
-#include "app/testkit/seeds.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/queries/queries.hpp"
 #include "storage/tables/build.hpp"
+#include "testkit/rng.hpp"
+#include "testkit/seeds.hpp"
 #include "tests/storage/small_system.hpp"
 #include "tests/storage/tables/generated_system.hpp"
 

@@ -1,5 +1,6 @@
 //! The crate kafka-protocol behind the C ABI of crema_kafka.h. It decides nothing: messages.rs lists the fields that cross.
 
+mod allocator;
 mod messages;
 mod tree;
 

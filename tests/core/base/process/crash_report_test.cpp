@@ -13,10 +13,10 @@
 #include <string>
 #include <thread>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/process/watchdog.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::process::crash_report_test {
 

@@ -3,6 +3,7 @@
 
 #include "storage/backup/restore/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/tables/history.hpp"
 #include "tests/storage/kv/lmdb/data_file.hpp"

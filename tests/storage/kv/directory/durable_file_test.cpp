@@ -10,9 +10,9 @@
 #include <set>
 #include <string>
 
-#include "app/testkit/disk/scratch_disk.hpp"
-#include "app/testkit/seeds.hpp"
 #include "storage/store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/seeds.hpp"
 
 namespace crema::storage::durable_file_test {
 

@@ -12,10 +12,10 @@
 #include <functional>
 #include <thread>
 
-#include "app/testkit/disk/scratch_disk.hpp"
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::whole_data_test {
 

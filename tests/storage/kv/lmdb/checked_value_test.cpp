@@ -6,9 +6,9 @@
 #include <fstream>
 #include <iterator>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/layout/layout.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::checked_value_test {
 

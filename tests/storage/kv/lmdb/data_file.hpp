@@ -7,10 +7,10 @@
 #include <iterator>
 #include <string>
 
-#include "app/testkit/disk/temporary_directory.hpp"
-#include "app/testkit/rng.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/rng.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace small {

@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "app/testkit/disk/temporary_directory.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::lmdb_store_test {
 

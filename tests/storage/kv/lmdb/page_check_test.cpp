@@ -9,11 +9,11 @@
 #include <cstring>
 #include <fstream>
 
-#include "app/testkit/disk/temporary_directory.hpp"
-#include "app/testkit/rng.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/rng.hpp"
 #include "tests/storage/kv/lmdb/data_file.hpp"
 #include "tests/storage/small_system.hpp"
 

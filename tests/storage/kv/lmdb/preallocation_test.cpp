@@ -9,8 +9,8 @@
 #include <optional>
 #include <string>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/support/small_disk.hpp"
 
 namespace crema::storage::preallocation_test {

@@ -5,11 +5,11 @@
 #include <deque>
 #include <fstream>
 
-#include "app/testkit/disk/scratch_disk.hpp"
-#include "app/testkit/rng.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/log/segment.hpp"
 #include "storage/node_store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/rng.hpp"
 #include "tests/cluster/small_store.hpp"
 
 namespace crema::storage::shared_log_test {

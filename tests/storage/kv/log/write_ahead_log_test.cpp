@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "app/testkit/disk/scratch_disk.hpp"
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/log/segment.hpp"
 #include "storage/store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::write_ahead_log_test {
 

@@ -15,15 +15,16 @@
 #include <utility>
 #include <vector>
 
-#include "app/testkit/disk/scratch_disk.hpp"
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
+#include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/log/segment.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
 #include "storage/kv/logged/flusher.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/node_store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/support/damaged_store.hpp"
 #include "tests/support/small_disk.hpp"
 

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "app/testkit/disk/temporary_directory.hpp"
 #include "storage/backup/backup_writer.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
@@ -18,6 +17,7 @@
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::state_copy_test {
 

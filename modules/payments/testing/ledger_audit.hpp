@@ -1,0 +1,25 @@
+// Compares a system with its fake provider: the takings equal the provider's net, or open items name the difference exactly.
+//
+// The expected amounts come from the provider's ledger and the manager's requests. No function of modules/payments computes any of them.
+#pragma once
+
+#include <crema/payments/testing.hpp>
+#include <crema/testing/system_data.hpp>
+#include "modules/payments/testing/fake_manager.hpp"
+#include "modules/payments/testing/providers/provider_ledger.hpp"
+
+namespace crema::sim {
+
+/// The arguments of payments::fake_providers().
+struct merchant_records {
+  payments::amounts_by_order standing, till;
+};
+
+/// Call it after a night without faults. Throws testing::failure.
+void audit_ledger(const provider_ledger& ledger, const fake_manager& manager, const merchant_records& merchant,
+                  const testing::system_data& system);
+
+/// Throws testing::failure unless every item has been resolved.
+void expect_no_open_items(const testing::system_data& system);
+
+}  // namespace crema::sim

@@ -1,0 +1,82 @@
+#include "testkit/local_shards.hpp"
+
+#include <algorithm>
+
+namespace crema::testing {
+
+local_shards::local_shards(system_declaration system, actors::runtime_settings settings, shard_id count)
+    : sort_rows_max_(settings.sort_rows_max) {
+  const auto shared = std::make_shared<const system_declaration>(std::move(system));
+  for (shard_id shard = 0; shard < count; ++shard) {
+    settings.place = {shard, count};
+    auto& n = nodes_.emplace_back(shared, settings, nullptr);
+    if (count > 1) n.send_to_shard = std::bind_front(&local_shards::send, this);
+    ++settings.seed;  // it decides the history id, which must differ between shards
+  }
+}
+
+void local_shards::start(const std::vector<std::shared_ptr<storage::store>>& stores, std::uint64_t seed) {
+  stop();
+  for (shard_id shard = 0; shard < count(); ++shard) nodes_[shard].replace_store(stores[shard]);
+  if (count() == 1) return nodes_.front().start();
+  shard_map_.emplace([this](shard_id shard) -> const storage::store& { return *nodes_[shard].disk(); }, count(), system());
+  std::vector<shard_facade*> facades;
+  for (auto& n : nodes_) {
+    n.shard_map = &*shard_map_;
+    n.start();
+    facades.push_back(&n.node());
+  }
+  router_.emplace(cluster::shard_router::parts{facades, sort_rows_max_, seed, &*shard_map_});
+}
+
+void local_shards::load_shard_map() {
+  if (shard_map_) shard_map_->learn(storage::shard_map::list_old(*nodes_.back().disk()->read(), system()));
+}
+
+void local_shards::stop() {
+  for (auto& n : nodes_) n.stop();
+  under_way_.clear();
+  router_.reset();
+}
+
+std::vector<virtual_node*> local_shards::all() {
+  std::vector<virtual_node*> each;
+  each.reserve(nodes_.size());
+  for (auto& n : nodes_) each.push_back(&n);
+  return each;
+}
+
+void local_shards::send(const actors::message_batch& b) {
+  under_way_.emplace_back([this, b] {
+    nodes_[b.to].node().receive_batch(
+        b, [this](const actors::batch_receipt& r) { under_way_.emplace_back([this, r] { nodes_[r.from].node().receive_receipt(r); }); });
+  });
+}
+
+void local_shards::carry() {
+  for (const auto& arrive : std::exchange(under_way_, {})) arrive();
+}
+
+void local_shards::run_until_idle() {
+  for (auto& n : nodes_) n.run_until_idle();
+  while (has_messages_under_way()) {
+    carry();
+    for (auto& n : nodes_) n.run_until_idle();
+  }
+}
+
+void local_shards::pass_time(std::chrono::milliseconds d) {
+  for (auto& n : nodes_) n.pass_time(d);
+}
+
+void local_shards::level() {
+  std::uint64_t furthest = 0;
+  for (auto& n : nodes_) {
+    while (n.commit()) {}
+    furthest = std::max(furthest, n.node().next_offset());
+  }
+  for (auto& n : nodes_)
+    for (n.node().skip_to(furthest); n.commit();) {}
+}
+
+}  // namespace crema::testing

@@ -1,0 +1,421 @@
+#include "testkit/sim/checks.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+
+#include "core/base/text/text.hpp"
+#include "core/encoding/codec.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/book_sums.hpp"
+#include "storage/journal/journal_follower.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/maintenance/maintenance.hpp"
+#include "storage/tables/format.hpp"
+#include "testkit/service_requests.hpp"
+
+namespace crema::sim {
+
+using http::method;
+using nlohmann::json;
+using storage::journal_record;
+
+namespace {
+
+using aggregate_name = std::pair<std::uint16_t, std::uint64_t>;
+
+std::string place_of(const final_state& end, const aggregate_name& who) {
+  return end.system.contexts[who.first].name + "/" + std::to_string(who.second);
+}
+
+std::string name_of(const storage::outbox_ref& r) { return std::to_string(r.id.sequence) + "-" + std::to_string(r.id.index); }
+
+/// The records of each aggregate, in order.
+std::map<aggregate_name, std::vector<const journal_record*>> by_aggregate(const final_state& end) {
+  std::map<aggregate_name, std::vector<const journal_record*>> all;
+  for (const auto& r : end.journal) all[{r.subject.context, r.subject.id}].push_back(&r);
+  return all;
+}
+
+/// The aggregate's state at a version; an empty value if it never reached that version.
+value state_at(const final_state& end, const aggregate_name& who, const std::vector<const journal_record*>& records,
+               std::uint64_t version) {
+  const auto& context = end.system.contexts[who.first];
+  auto state = context.state->make();
+  std::uint64_t reached = 0;
+  for (const auto* r : records) {
+    if (reached >= version) break;
+    storage::fold(context, state.get(), r->events);
+    reached += r->events.size();
+  }
+  return reached == version ? value(*context.state, std::move(state)) : value{};
+}
+
+const context_declaration* context_of(const final_state& end, const std::string& collection) {
+  for (const auto& c : end.system.contexts)
+    if (c.resource && c.resource->collection == collection) return &c;
+  return nullptr;
+}
+
+json fields_of(const value& v, time_format times) {
+  std::string text = "{";
+  append_json_fields(text, v.type(), v.data(), times);
+  return json::parse(text + "}");
+}
+
+/// The resource that the request created or targeted.
+std::string subject_of(const asked& a) { return a.granted->location.empty() ? resource_path(a.path) : a.granted->location; }
+
+/// Whether the record may be what a failed chain leaves (`recording_if_rejected`), and not the request's success.
+bool may_be_refusal(const final_state& end, const journal_record& r) {
+  const auto confirms = [](const storage::stored_message& m) { return m.payload.as<verdict>() != nullptr; };
+  if (r.events.empty() && !r.idempotency) return true;
+  if (r.idempotency || !r.confirmed.empty() || std::ranges::any_of(r.messages, confirms)) return false;
+  return r.events.size() != 1 || (end.refusal_may_be_one_event && !end.system.contexts[r.subject.context].asks.empty());
+}
+
+}  // namespace
+
+std::vector<journal_record> read_journal(const storage::store& store, const system_declaration& system) {
+  std::vector<journal_record> all;
+  const auto types = system.catalog();
+  storage::journal_follower(types).for_each(*store.read(), [&](const storage::record_ptr& r) { all.push_back(*r); });
+  return all;
+}
+
+void check_exchanges(const std::vector<exchange_ptr>& all, violations& found) {
+  for (const auto& x : all) {
+    const auto what = std::string(http::name_of(x->request.verb)) + " " + x->request.target;
+    if (x->cut) {
+      found.expect(x->answers <= 1, what, " was answered ", x->answers, " times");
+      found.expect(!x->granted_after_cut, what, " was granted after its node was dead");
+    } else {
+      found.expect(x->answers == 1, what, " was answered ", x->answers, " times");
+    }
+  }
+}
+
+void check_acknowledged(const final_state& end, violations& found) {
+  const auto records = by_aggregate(end);
+  for (const auto& a : end.requests) {
+    if (!a.granted || !a.granted->version) continue;
+    const auto* context = context_of(end, collection_of(subject_of(a)));
+    if (context == nullptr) continue;
+    const aggregate_name who{context->index, number_at_end(subject_of(a))};
+    const auto own = records.find(who);
+    const auto then = own == records.end() ? value{} : state_at(end, who, own->second, *a.granted->version);
+    if (!then) {
+      found.add("request ", a.number, " was answered with version ", *a.granted->version, " of ", place_of(end, who),
+                ", which is not in the journal");
+      continue;
+    }
+    auto answered = a.granted->body;
+    answered.erase("_links");
+    answered.erase("id");
+    const auto stored = fields_of(then, time_format_of(end.system));
+    found.expect(answered == stored, "request ", a.number, " was answered ", answered.dump(), ", but version ", *a.granted->version, " of ",
+                 place_of(end, who), " is ", stored.dump());
+  }
+}
+
+void check_reads(const final_state& end, violations& found) {
+  auto records = by_aggregate(end);
+  for (const auto& a : end.requests) {
+    const auto* context = a.missed ? context_of(end, collection_of(a.missed->location)) : nullptr;
+    if (context == nullptr) continue;
+    const auto differ = [&](const void* one, const void* other) {
+      const auto* const finder = a.missed->finder;
+      return finder != nullptr && std::ranges::any_of(finder->fields, [&](std::size_t at) {
+               return context->state->fields[at].get(one) != context->state->fields[at].get(other);
+             });
+    };
+    const auto state = context->state->make();
+    object_ptr first;
+    bool has_changed = false;
+    for (const auto* r : records[{context->index, number_at_end(a.missed->location)}]) {
+      if (r->events.empty()) continue;
+      storage::fold(*context, state.get(), r->events);
+      if (!first) first = context->state->copy(state.get());
+      has_changed = has_changed || (context->archived && context->archived(state.get())) || differ(first.get(), state.get());
+    }
+    found.expect(has_changed, a.path, " does not find ", a.missed->location, ", which was answered before");
+  }
+}
+
+void check_effects_once(const final_state& end, violations& found) {
+  std::map<std::size_t, std::vector<const journal_record*>> keyed;
+  std::map<std::pair<std::size_t, std::uint16_t>, std::size_t> made, maybe_made;  // by request and context
+  for (const auto& r : end.journal) {
+    const auto number = asked::number_of(r.trace.trace_id);
+    if (r.idempotency) keyed[number].push_back(&r);
+    if (r.compensating || r.causation != 0 || r.held || r.events.empty() || r.version != r.events.size()) continue;
+    // Nodes retry forwarded requests, and each attempt may record its rejection.
+    ++(end.of_cluster && may_be_refusal(end, r) ? maybe_made : made)[{number, r.subject.context}];
+  }
+  for (const auto& a : end.requests) {
+    const auto uses = keyed[a.number].size();
+    found.expect(uses <= 1, "the key of request ", a.number, " was used for ", uses, " records");
+    if (a.keyed && a.granted) {
+      found.expect(uses == 1, "request ", a.number, " was granted, but no record has its key");
+      if (uses == 1)
+        found.expect(keyed[a.number].front()->subject.id == number_at_end(subject_of(a)), "request ", a.number, " was answered ",
+                     subject_of(a), ", but its key's record is of another aggregate");
+    }
+    if (a.verb != method::post || a.sent != 1) continue;
+    const auto* context = context_of(end, collection_of(a.path));
+    if (context == nullptr) continue;
+    const auto count = made[{a.number, context->index}];
+    found.expect(count <= 1, "request ", a.number, " was sent once, and made ", count);
+    const bool is_new = a.granted && !a.granted->location.empty() && !context->key_of;
+    found.expect(!is_new || count + maybe_made[{a.number, context->index}] > 0, "request ", a.number, " was granted, and made ", count);
+  }
+}
+
+void check_principals(const final_state& end, violations& found) {
+  std::map<decltype(trace_context::trace_id), std::optional<principal>> senders;
+  for (const auto& a : end.requests) senders.try_emplace(a.trace().trace_id);
+  for (const auto& r : end.journal) {
+    if (r.events.empty() || r.principal.kind() == principal_kind::timer || r.principal.kind() == principal_kind::node_operator) continue;
+    const auto request = senders.find(r.trace.trace_id);
+    if (request == senders.end()) continue;
+    const auto& first = request->second ? *request->second : request->second.emplace(r.principal);
+    found.expect(r.principal == first, "record ", r.sequence, " names ", r.principal.text(), ", but its request came from ", first.text());
+  }
+}
+
+void check_refusals(const final_state& end, violations& found) {
+  std::set<std::size_t> refused;
+  for (const auto& a : end.requests)
+    if (a.sent > 0 && a.refused == a.sent) refused.insert(a.number);
+  for (const auto& r : end.journal) {
+    // Excludes partners' steps, which are undone, and recorded rejections.
+    const bool answers_request = r.causation == 0 && !r.held && !may_be_refusal(end, r);
+    const auto number = asked::number_of(r.trace.trace_id);
+    found.expect(!answers_request || !refused.contains(number), "request ", number, " was refused for certain, and record ", r.sequence,
+                 " carries it out");
+  }
+}
+
+void check_messages_once(const final_state& end, violations& found) {
+  std::map<storage::outbox_ref, int> completed;  // an entry for every message sent
+  std::map<std::pair<std::int64_t, storage::message_id>, int> fired;
+  for (const auto& r : end.journal) {
+    for (const auto& m : r.messages) {
+      if (m.due_ms > 0)
+        fired.try_emplace({m.due_ms, m.ref.id}, 0);
+      else
+        completed.try_emplace(m.ref, 0);
+    }
+    if (r.held) completed.try_emplace(r.hold_ref(), 0);
+    for (const auto* refs : {&r.consumed, &r.confirmed})
+      for (const auto& ref : *refs) {
+        const auto at = completed.find(ref);
+        found.expect(at != completed.end(), "record ", r.sequence, " completes message ", name_of(ref), ", which was never put");
+        if (at != completed.end()) ++at->second;
+      }
+    for (const auto& f : r.fired) ++fired[f];
+    for (const auto& t : r.cancelled) ++(t.due_ms > 0 ? fired[{t.due_ms, t.ref.id}] : completed[t.ref]);
+  }
+  for (const auto& [ref, times] : completed)
+    found.expect(times == 1, "message ", name_of(ref), " to ", end.system.contexts[ref.where.context].name, " was completed ", times,
+                 " times");
+  for (const auto& [timer, times] : fired)
+    found.expect(times == 1 || (times == 0 && timer.first > end.timers_end_ms), "timer ", timer.second.sequence, "-", timer.second.index,
+                 " went off ", times, " times");
+}
+
+void check_order(const final_state& end, violations& found) {
+  using party = std::tuple<std::uint16_t, std::uint64_t, std::string>;
+  const auto name = [](const storage::address& a) { return party{a.context, a.id, a.key}; };
+  struct sent {
+    std::pair<party, party> between;
+    std::size_t place = 0;
+  };
+  std::map<storage::outbox_ref, sent> put;
+  std::map<std::pair<party, party>, std::size_t> last;
+  std::size_t place = 0;
+  for (const auto& r : end.journal) {
+    for (const auto& m : r.messages)
+      if (m.due_ms == 0 && m.timer_name.empty() && !m.sweep_cursor && m.payload.as<verdict>() == nullptr &&
+          m.ref.where.partition < storage::sweep_partition)
+        put[m.ref] = {{name(m.from), name(m.to)}, ++place};
+    if (r.dead_lettered) continue;
+    for (const auto& ref : r.consumed) {
+      const auto at = put.find(ref);
+      if (at == put.end()) continue;
+      auto& before = last[at->second.between];
+      found.expect(before < at->second.place, "message ", name_of(ref), " was consumed after a later one of the same sender");
+      before = std::max(before, at->second.place);
+    }
+  }
+}
+
+void check_folds(const final_state& end, violations& found) {
+  std::map<std::uint16_t, std::uint64_t> shown;
+  for (const auto& [who, records] : by_aggregate(end)) {
+    const auto& context = end.system.contexts[who.first];
+    if (context.state == nullptr || !context.resource) continue;
+    std::uint64_t version = 0;
+    for (const auto* r : records) version += r->events.size();
+    const auto folded = state_at(end, who, records, version);
+    const auto row = end.facade.get({false, who.first}, who.second);
+    const bool there = version > 0 && !(context.archived && context.archived(folded.data()));
+    if (there) ++shown[who.first];
+    found.expect(row.has_value() == there, place_of(end, who), there ? " is not shown" : " is shown, but gone");
+    if (!there || !row) continue;
+    found.expect(row->version == version, place_of(end, who), " has version ", row->version, ", its journal leads to ", version);
+    std::string kept, made;
+    encode_fields(*context.state, row->row.data(), kept);
+    encode_fields(*context.state, folded.data(), made);
+    found.expect(kept == made, place_of(end, who), " is not the fold of its journal");
+  }
+  for (const auto& c : end.system.contexts) {
+    if (!c.resource) continue;
+    const auto total = end.facade.list({false, c.index}, {})->total;
+    found.expect(total == shown[c.index], c.resource->collection, " has ", total, " rows, the journal leads to ", shown[c.index]);
+  }
+}
+
+void check_delivered_notifications(const final_state& end, violations& found) {
+  if (end.is_restored) return;
+  std::map<std::string, std::string> due, delivered;
+  for (const auto& r : end.journal)
+    for (const auto& m : r.messages) {
+      const auto* const n = m.call || storage::destination_shard(m.ref.where) ? nullptr : m.payload.as<notification>();
+      if (n == nullptr) continue;
+      const auto history = m.first_history != 0 ? to_hex(storage::number_key(m.first_history)) : storage::history_of(end.store);
+      const auto id = end.system.name + "-" + history + "-" + name_of({{}, m.external_id()});
+      found.expect(due.emplace(id, n->to + ": " + n->text).second, "two notifications have the id ", id);
+    }
+  for (const auto& l : end.letters) {
+    delivered[l.id] = l.to + ": " + l.text;
+    const auto at = due.find(l.id);
+    if (at == due.end())
+      found.add("notification ", l.id, " to ", l.to, " was delivered, but is not in the journal");
+    else
+      found.expect(at->second == delivered[l.id], "notification ", l.id, " was delivered as ", delivered[l.id]);
+  }
+  for (const auto& [id, text] : due) found.expect(delivered.contains(id), "notification ", id, " (", text, ") was not delivered");
+}
+
+void check_calls(const final_state& end, violations& found) {
+  std::map<std::pair<std::uint16_t, std::string>, std::uint64_t> released_by;  // by service and request: the first record
+  std::set<std::string_view> keys;
+  for (const auto& r : end.journal)
+    for (const auto& m : r.messages) {
+      if (!m.call) continue;
+      released_by.try_emplace({m.to.context, testing::bytes_of(m.call->request)}, r.sequence);
+      found.expect(keys.insert(m.call->key).second, "two calls have the key ", m.call->key);
+    }
+  for (const auto& s : end.sent) {
+    if (s.request.method == "GET") continue;
+    const auto what = s.request.method + " " + s.request.target + " left for '" + end.system.contexts[s.service].name + "'";
+    if (const auto record = released_by.find({s.service, testing::bytes_of(s.request)}); record == released_by.end())
+      found.add(what, ", but no record has released a call with these bytes");
+    else
+      found.expect(record->second < s.durable_before, what, " before record ", record->second, " was durable");
+  }
+}
+
+void check_results(const final_state& end, violations& found) {
+  std::map<storage::outbox_ref, const storage::stored_message*> calls;
+  for (const auto& r : end.journal) {
+    for (const auto& ref : r.consumed) {
+      const auto call = calls.find(ref);
+      if (call == calls.end()) continue;
+      const auto is_result = [&](const auto& m) { return m.is_external_fact && m.to == call->second->from; };
+      found.expect(r.messages.size() + (r.dead_lettered ? 1 : 0) <= 1 && std::ranges::all_of(r.messages, is_result), "call ", name_of(ref),
+                   " ends in something else than one result for its caller");
+    }
+    for (const auto& m : r.messages)
+      if (m.call) calls[m.ref] = &m;
+  }
+}
+
+void check_no_dead_letters(const final_state& end, violations& found) {
+  const auto is_webhook_of_lost_aggregate = [&](const auto& letter) {
+    return end.is_restored && letter.message.is_external_fact && letter.error.starts_with("There is no ");
+  };
+  for (const auto& r : end.journal)
+    if (r.dead_lettered && !is_webhook_of_lost_aggregate(*r.dead_lettered))
+      found.add("record ", r.sequence, " gives up ", r.dead_lettered->message.payload.type().name, ": ", r.dead_lettered->error);
+}
+
+void check_asks_once(const std::vector<journal_record>& journal, violations& found) {
+  std::set<std::pair<shard_id, storage::ask_id>> seen;
+  for (const auto& r : journal)
+    if (const auto* const asker = r.held ? r.held->asker.get() : nullptr)
+      found.expect(seen.emplace(asker->shard, asker->ask).second, "ask ", asker->ask.epoch, "-", asker->ask.number, " of shard ",
+                   asker->shard, " was carried out twice");
+}
+
+static book_sums count_books(const final_state& end) {
+  constexpr std::size_t enough = 100000;
+  book_sums counted(end.system, enough);
+  for (const auto& r : end.journal)
+    for (const auto& e : r.events) counted.count(e, r.subject.id, r.at);
+  return counted;
+}
+
+void check_books(const final_state& end, violations& found) {
+  const auto counted = count_books(end);
+  for (std::size_t i = 0; i < end.system.books.size(); ++i)
+    for (const auto& book = end.system.books[i]; const auto& d : counted.of(i, {}, 1).oldest)
+      found.add("the book '", book.name, "' does not balance: ", place_of(end, {book.context, d.number}), " has ", d.left, " ", book.left,
+                " and ", d.right, " ", book.right);
+}
+
+void check_reported_books(const final_state& end, violations& found) {
+  std::map<std::string, std::pair<std::int64_t, std::int64_t>> shown;  // a shard leaves out an empty book of a context that is not used
+  bool says_balanced = true, is_overdue = false;
+  for (auto* const shard : end.shards) {
+    const auto told = shard->node().inspect("books");
+    found.expect(told["behind"] == 0, "the node has not counted ", told["behind"], " events");
+    says_balanced = says_balanced && told["status"] == "balanced";
+    for (const auto& book : told["books"]) {
+      is_overdue = is_overdue || book.contains("overdue");
+      auto& [left, right] = shown[book["name"]];
+      left += book["left"]["sum"].get<std::int64_t>();
+      right += book["right"]["sum"].get<std::int64_t>();
+    }
+  }
+  const auto counted = count_books(end);
+  bool all_balance = true;
+  for (std::size_t i = 0; i < end.system.books.size(); ++i) {
+    const auto& name = end.system.books[i].name;
+    const auto sums = counted.of(i, {}, 1);
+    const auto [left, right] = shown[name];
+    all_balance = all_balance && sums.oldest.empty();
+    found.expect(left == sums.left && right == sums.right, "the book '", name, "' has ", sums.left, " and ", sums.right, ", the node says ",
+                 left, " and ", right);
+  }
+  found.expect(says_balanced == (all_balance && !is_overdue), "the node says that its books are ",
+               says_balanced ? "balanced" : "not balanced");
+}
+
+void verify_shards(const std::vector<testing::virtual_node*>& shards, violations& found) {
+  const storage::progress_handler silent = [](const std::string&, std::uint64_t) {};
+  const auto& system = shards.front()->system();
+  std::vector<std::shared_ptr<storage::store>> stores;
+  for (auto* const n : shards)
+    for (const auto& fault : storage::verify(*stores.emplace_back(n->disk()), system, silent).faults) found.add("verify: ", fault);
+  if (shards.size() == 1) return;
+  for (const auto& fault : storage::verify_across_shards(storage::data_source(stores), system, silent).faults) found.add("verify: ", fault);
+}
+
+void check_verify(const final_state& end, violations& found) { verify_shards(end.shards, found); }
+
+void check_system(const final_state& end, violations& found) {
+  for (const auto check : {check_acknowledged, check_reads, check_effects_once, check_refusals, check_principals, check_folds,
+                           check_no_dead_letters, check_books, check_reported_books, check_verify})
+    check(end, found);
+  check_asks_once(end.journal, found);
+}
+
+void check_shard(const final_state& end, violations& found) {
+  for (const auto check : {check_messages_once, check_order, check_delivered_notifications, check_calls, check_results}) check(end, found);
+}
+
+}  // namespace crema::sim

@@ -1,0 +1,74 @@
+// One process of a simulated node: its clock, loops and tasks. They run one at a time, in an order that the seed determines.
+#pragma once
+
+#include <list>
+#include <memory>
+#include <vector>
+
+#include "cluster/environment.hpp"
+#include "testkit/sim/cluster/blocking_task.hpp"
+#include "testkit/sim/cluster/network.hpp"
+
+namespace crema::sim {
+
+class process final : public cluster::environment {
+ public:
+  /// While `lags` is set, background work may start late.
+  process(network& peer_connections, std::size_t node, std::uint64_t seed, const bool& lags)
+      : network_(peer_connections), node_(node), random_(seed), lags_(lags) {}
+
+  void advance(std::chrono::microseconds d) { now_ += d; }
+  bool is_paused() const noexcept { return now_ < paused_until_; }
+  void resume() noexcept { paused_until_ = {}; }
+  /// From now on any loop may wait, as it does for a slow disk. That costs a thread for each step.
+  void let_all_loops_wait() noexcept { do_all_loops_wait_ = true; }
+  /// Steps one loop or resumes one task. Returns false if none can run.
+  bool run_one();
+  /// As spawn(), after this delay.
+  std::shared_future<void> start_task(std::function<void()> work, std::chrono::milliseconds delay = {});
+  /// Within a task: waits for the end of another, also while the process is killed.
+  void join(const std::shared_future<void>& other);
+  /// No loop takes a step any more, every wait() fails, and all tasks run to their end.
+  void kill();
+
+  cluster::instant now() const noexcept override { return now_; }
+  std::uint64_t random() override { return random_.below(~std::uint64_t{0}); }
+  cluster::resource_usage usage(const std::filesystem::path& /*directory*/) override { return {0, 1ULL << 40U}; }
+  std::unique_ptr<cluster::peer_transport> connect(const cluster::transport_settings& /*settings*/, const cluster::local_peer& owner,
+                                                   cluster::transport_events events) override {
+    return network_.attach(node_, owner, std::move(events), [this] { return is_paused(); });
+  }
+  std::unique_ptr<cluster::event_loop> make_loop(cluster::loop_kind kind, cluster::event_loop::step_function step) override;
+  std::shared_future<void> spawn(std::function<void()> work) override { return start_task(std::move(work), lag()); }
+  /// Outside a task, it gives up at once.
+  bool wait(const std::shared_future<void>& done, std::chrono::milliseconds limit) override;
+  void pause(std::chrono::milliseconds time) override { paused_until_ = now_ + time; }
+
+ private:
+  class loop;
+  struct task {
+    std::unique_ptr<blocking_task> work;
+    cluster::instant until;
+    std::shared_future<void> awaited = {};
+  };
+  std::chrono::milliseconds lag();
+  void go_on(task& t);
+  void yield(const std::shared_future<void>& awaited, std::chrono::milliseconds limit);
+
+  network& network_;
+  const std::size_t node_;
+  testing::rng random_;
+  const bool& lags_;
+  cluster::instant now_, paused_until_;
+  std::vector<loop*> loops_;
+  std::list<task> tasks_;
+  task* running_ = nullptr;
+  bool is_killed_ = false, do_all_loops_wait_ = false;
+};
+
+/// Also true if there is no task.
+inline bool has_ended(const std::shared_future<void>& task) {
+  return !task.valid() || task.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+}
+
+}  // namespace crema::sim

@@ -1,0 +1,297 @@
+#include "testkit/sim/cluster/simulated_cluster.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "actors/supervision/services.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "core/base/tls/certificate_expiries.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
+#include "storage/tables/stored_schema.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+
+namespace crema::sim {
+
+namespace {
+
+void pass_actors_time(simulated_cluster::machine& m, std::chrono::milliseconds d) {
+  for (auto& s : m.seats) s.runs ? s.actors.pass_time(d) : s.actors.clock().advance(d);
+}
+
+// Not a warning, because a simulation ends processes on purpose.
+void log_process(std::string_view what, const simulated_cluster::machine& m, std::uint64_t now) {
+  const auto node = name_of_node(m.index), at = std::to_string(now);
+  if (m.failure.empty()) return telemetry::log(telemetry::level::info, what, {{"node", node}, {"moment", at}});
+  telemetry::log(telemetry::level::info, what, {{"node", node}, {"moment", at}, {"failure", m.failure}});
+}
+
+// As the journal's loop does. A killed process leaves it unfinished.
+void commit_batch(actors::journal& journal, process& life) {
+  const auto woken = std::make_shared<std::promise<void>>();
+  const auto wake = [woken] { std::exchange(*woken, {}).set_value(); };
+  do journal.pump(wake);
+  while (journal.is_committing() && life.wait(woken->get_future(), cluster::environment::no_limit));
+}
+
+auto common_rows(const storage::store& state) {
+  std::map<std::pair<storage::table, std::string>, std::string> all;
+  const auto now = state.read();
+  for (std::size_t i = 0; i < storage::table_count; ++i) {
+    const auto t = static_cast<storage::table>(i);
+    if (t == storage::table::applied) continue;  // how far its own log goes
+    for (const auto at = now->open(t); at->next();) all.emplace(std::pair(t, std::string(at->key())), at->value());
+  }
+  return all;
+}
+
+}  // namespace
+
+simulated_cluster::simulated_cluster(plan p, violations& found)
+    : plan_(std::move(p)),
+      declaration_(storage::declaration_digest(*plan_.system)),
+      found_(found),
+      random_(plan_.seed),
+      network_(plan_.nodes + 1, random_) {
+  while (sinks_.size() < plan_.shards) sinks_.push_back(std::make_shared<testing::recording_sink>());
+  for (std::size_t index = 0; index < plan_.nodes; ++index) add_machine(name_of_node(index));
+}
+
+simulated_cluster::machine& simulated_cluster::add_machine(std::string name) {
+  auto& m = machines_.emplace_back();
+  m.index = machines_.size() - 1;
+  m.name = std::move(name);
+  m.commits = std::make_shared<storage::fault_plan>(machines_.size(), [](std::chrono::milliseconds) {});
+  for (shard_id shard = 0; shard < plan_.shards; ++shard) m.seats.emplace_back(plan_.system).actors.sink = sinks_[shard];
+  return m;
+}
+
+simulated_cluster::~simulated_cluster() {
+  disk().cut_power();
+  for (auto& m : machines_) end(m);
+  disk().go_on();
+}
+
+storage::node_store_options simulated_cluster::store_options() {
+  storage::node_store_options o;
+  o.filter_bytes = 4096;
+  o.state.map_bytes_max = 64ULL << 20U;
+  o.state.map_reserve_bytes = 1ULL << 20U;
+  o.state.reserve_bytes = 0;
+  o.state.preallocate_bytes = 0;
+  o.log.log.segment_bytes = 16'384;
+  o.log.log.kept_bytes = 0;
+  o.log.log.ahead = o.log.flush_in_background = false;
+  o.log.flush_bytes = 32'768;
+  return o;
+}
+
+cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
+  cluster::member_dependencies p;
+  p.env = m.life;
+  p.cluster.node = m.name;
+  p.cluster.shards = plan_.shards;
+  p.cluster.replicas = plan_.replicas;
+  if (!plan_.microservices.empty()) p.cluster.microservice = plan_.microservices.at(m.index);
+  p.cluster.peer_connections.listen = address_of_node(m.index);
+  p.cluster.peer_connections.expiries = std::make_shared<tls::certificate_expiries>(*m.metrics);
+  for (std::size_t other = 0; other < plan_.nodes; ++other) p.cluster.join.push_back(address_of_node(other));
+  p.directory = directory_of(m);
+  p.store = store_options();
+  p.runtime = plan_.actors;
+  p.declaration = declaration_;
+  p.node.system = plan_.system.get();
+  p.node.time = &m.clock();
+  p.node.metrics = m.metrics.get();
+  p.node.traces = m.traces.get();
+  p.node.sink = sinks_.front();
+  p.node.on_failure = [&m](const std::string& why) { m.failure = why; };
+  p.start_actors = std::bind_front(&simulated_cluster::start_actors, this, std::ref(m));
+  if (plan_.before_start) plan_.before_start(m, p);
+  return p;
+}
+
+void simulated_cluster::start(machine& m) {
+  ++counted_.starts;
+  m.failure.clear();
+  log_process("a node starts", m, now_);
+  m.life = std::make_shared<process>(network_, m.index, random_.below(never), threads_lag_);
+  m.metrics = std::make_unique<telemetry::metrics>();
+  m.traces = std::make_unique<telemetry::trace_ring>(m.seats.front().actors.trace_settings);
+  try {
+    m.member = cluster::make_member(parts_of(m));
+    m.member->start();
+    m.http = std::make_unique<transport>(m.member->facade(), m.clock(), random_.below(never), plan_.webhooks, plan_.server);
+    if (!plan_.microservices.empty()) m.http->run_blocking = [&m](std::function<void()> work) { m.life->start_task(std::move(work)); };
+  } catch (const std::runtime_error& e) { m.failure = e.what(); }
+  m.has_started = m.failure.empty();
+  reap_process();
+}
+
+cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_ptr<storage::store> state, actors::node_dependencies parts,
+                                                        const actors::runtime_settings& settings) {
+  auto& s = m.seats[settings.place.shard];
+  parts.sink = s.actors.sink;
+  try {
+    s.actors.start_on(storage::make_faulty_store(std::move(state), m.commits), std::move(parts), settings);
+  } catch (...) {
+    s.actors.die();
+    throw;
+  }
+  s.runs = true;
+  ++counted_.leads;
+  const auto stop_actors = [&m, &s] {
+    s.runs = false;
+    m.life->join(s.commit);
+    s.actors.die();
+  };
+  return {{&s.actors.node(), [](actors::node*) {}}, stop_actors};
+}
+
+void simulated_cluster::end(machine& m) {
+  if (!m.is_up()) return;
+  log_process("a node stops", m, now_);
+  network_.detach(m.index);
+  if (m.http) m.http->close();
+  m.life->kill();
+  m.http.reset();
+  m.member.reset();
+  m.life.reset();
+  m.stopping = {};
+  m.starts_at = std::max(m.starts_at, now_ + 5 + random_.below(200));
+}
+
+void simulated_cluster::kill(machine& m) {
+  ++counted_.kills;
+  disk().cut_power();
+  end(m);
+  disk().go_on();
+}
+
+void simulated_cluster::stop(machine& m) {
+  m.stopping = m.life->start_task([&m] { m.member->stop(); });
+}
+
+void simulated_cluster::calm() {
+  network_.make_reliable();
+  threads_lag_ = false;
+}
+
+// A node's step may have ended its process, or cut the power of all nodes.
+void simulated_cluster::reap_process() {
+  if (!disk().has_power()) {
+    ++counted_.power_cuts;
+    for (auto& m : machines_) end(m);
+    disk().restart(random_.below(never));
+  }
+  for (auto& m : machines_) {
+    if (m.stopping.valid() && has_ended(m.stopping)) end(m);
+    if (!m.is_up() || m.failure.empty()) continue;
+    found_.expect(!m.failure.starts_with(invariant_violated), name_of_node(m.index), " stops: ", m.failure);
+    kill(m);
+  }
+}
+
+bool simulated_cluster::run_process(machine& m) {
+  bool has_run = false;
+  for (; m.runs() && m.life->run_one(); reap_process()) has_run = true;
+  return has_run;
+}
+
+void simulated_cluster::run_briefly() {
+  ++now_;
+  for (auto& m : machines_) {
+    pass_actors_time(m, plan_.actors_moment * (m.drifts_one_in > 0 && now_ % m.drifts_one_in == 0 ? 2 : 1));
+    if (m.is_up()) m.life->advance(std::chrono::microseconds(moment) * m.speed_percent / 100);
+  }
+  network_.run_briefly();
+  reap_process();
+  for (auto& m : machines_) {
+    if (!m.is_up() && now_ >= m.starts_at) start(m);
+    run_process(m);
+  }
+}
+
+void simulated_cluster::skip(std::chrono::milliseconds d) {
+  for (auto& m : machines_) pass_actors_time(m, d);
+}
+
+bool simulated_cluster::take_step(testing::rng& schedule, std::uint64_t commit_one_in) {
+  const auto first = schedule.below(machines_.size());
+  for (std::size_t i = 0; i < machines_.size(); ++i)
+    if (auto& m = machines_[(first + i) % machines_.size()]; m.runs() && take_step(m, schedule, commit_one_in)) return true;
+  return false;
+}
+
+bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint64_t commit_one_in) {
+  const auto first = schedule.below(m.seats.size());
+  for (std::size_t i = 0; i < m.seats.size(); ++i) {
+    auto& s = m.seats[(first + i) % m.seats.size()];
+    if (!s.runs) continue;
+    const bool can_commit =
+        has_ended(s.commit) && now_ >= m.commits_from && s.actors.node().runs() && s.actors.shared().journal.depth() > 0;
+    if (!(can_commit && schedule.one_in(commit_one_in)) && run_random_actor(s.actors, schedule)) return true;
+    if (!can_commit) continue;
+    s.commit = m.life->start_task([&m, &s]() noexcept { commit_batch(s.actors.shared().journal, *m.life); });
+    break;
+  }
+  return run_process(m);
+}
+
+simulated_cluster::machine* simulated_cluster::leader(shard_id shard) {
+  for (auto& m : machines_)
+    if (auto& s = m.seats[shard];
+        s.runs && s.actors.node().runs() && m.member->host(shard).leads() && m.member->facade().shard(shard).others()->leader_is_local())
+      return &m;
+  return nullptr;
+}
+
+bool simulated_cluster::has_work() {
+  const auto works = [](seat& s) { return s.runs && (!has_ended(s.commit) || sim::has_work(s.actors)); };
+  return std::ranges::any_of(machines_, [&](machine& m) { return std::ranges::any_of(m.seats, works); });
+}
+
+std::string simulated_cluster::why_not_converged() {
+  for (const auto& m : machines_)
+    if (!m.runs()) return name_of_node(m.index) + " does not run: " + m.failure;
+  for (shard_id shard = 0; shard < plan_.shards; ++shard)
+    if (const auto lacks = why_not_converged(shard); !lacks.empty()) return "shard " + std::to_string(shard) + ": " + lacks;
+  return {};
+}
+
+std::string simulated_cluster::why_not_converged(shard_id shard) {
+  const auto* const leading = leader(shard);
+  if (leading == nullptr) return "nobody leads";
+  const auto view = leading->member->host(shard).view();
+  if (view.nodes.size() != machines_.size()) return "its leader does not know all nodes";
+  const auto placed = cluster::placement_of(*plan_.system, {shard, plan_.shards}, plan_.replicas).among(view.nodes, view.drained);
+  if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
+  for (auto& m : machines_) {
+    auto& host = m.member->host(shard);
+    const auto name = name_of_node(m.index);
+    const auto own = host.view();
+    const bool is_placed = std::ranges::count(placed, name) > 0;
+    if (is_placed && !(view.is_voter(name) && host.has_replica())) return name + " does not vote";
+    if (!is_placed && host.state().read()->get(storage::table::meta, "format")) return name + " keeps a replica without a place";
+    if (own.applied != view.applied) return name + " is behind";
+  }
+  return view.who.voters.size() == placed.size() && view.who == cluster::members{view.who.voters} ? "" : "it has too many members";
+}
+
+void simulated_cluster::compare_replicas() {
+  for (shard_id shard = 0; shard < plan_.shards; ++shard) {
+    const auto expected = common_rows(leader(shard)->member->host(shard).state());
+    for (auto& m : machines_) {
+      if (!m.is_up()) continue;  // already reported
+      const auto directory = plan_.shards > 1 ? directory_of(m) / storage::name_of_shard(shard) : directory_of(m);
+      auto& host = m.member->host(shard);
+      // A divergent replica repairs itself, and leaves this evidence.
+      const bool differs =
+          std::filesystem::exists(directory / "differing") || (host.has_replica() && common_rows(host.state()) != expected);
+      found_.expect(!differs, name_of_node(m.index), " has other data than the leader of shard ", shard);
+    }
+  }
+}
+
+}  // namespace crema::sim

@@ -1,0 +1,76 @@
+// The input of the checks, once a run is quiescent: rows, views, journal, notifications, and the clients' responses.
+#pragma once
+
+#include <limits>
+#include <map>
+#include <stdexcept>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include "core/ports/system_facade.hpp"
+#include "storage/layout/record.hpp"
+#include "storage/store.hpp"
+#include "testkit/sim/asked.hpp"
+#include "testkit/sim/sent_request.hpp"
+#include "testkit/virtual_node.hpp"
+
+namespace crema::sim {
+
+struct final_state {
+  const system_declaration& system;
+  const system_settings& settings;
+  const system_facade& facade;
+  const storage::store& store;
+  std::vector<storage::journal_record> journal;  ///< of several shards: merged by sequence, and `store` and `letters` are the first one's
+  const std::vector<asked>& requests;
+  const std::vector<testing::recording_sink::letter>& letters;
+  bool of_cluster = false;
+  bool refusal_may_be_one_event = false;                                  ///< copied from the workload
+  std::int64_t timers_end_ms = std::numeric_limits<std::int64_t>::max();  ///< wall clock: timers that are due later still wait
+  std::vector<testing::virtual_node*> shards = {};
+  std::vector<sent_request> sent = {};        ///< to external services
+  std::vector<std::string> of_services = {};  ///< external_world::transcript()
+  bool is_restored = false;                   ///< the journal lacks what a restore has lost
+
+  template <record Row>
+  std::map<std::uint64_t, Row> rows(std::string_view context) const {
+    return read<Row>({false, system.context_named(context).index});
+  }
+  template <record Row>
+  std::map<std::uint64_t, Row> view(std::string_view name) const {
+    for (const auto& v : system.views)
+      if (v.name == name) return read<Row>({true, v.index});
+    throw std::logic_error("there is no view '" + std::string(name) + "'");
+  }
+  /// Every recorded event of a type, including undone ones.
+  template <record Event>
+  std::vector<std::pair<std::uint64_t, Event>> recorded() const {
+    std::vector<std::pair<std::uint64_t, Event>> all;
+    for (const auto& r : journal)
+      for (const auto& e : r.events)
+        if (const auto* found = e.template as<Event>()) all.emplace_back(r.subject.id, *found);
+    return all;
+  }
+  /// The requests of a verb on a collection's resources that were answered 2xx.
+  std::vector<const asked*> granted(http::method verb, std::string_view collection) const {
+    std::vector<const asked*> all;
+    for (const auto& a : requests)
+      if (a.granted && a.verb == verb && collection_of(a.path) == collection) all.push_back(&a);
+    return all;
+  }
+
+ private:
+  template <record Row>
+  std::map<std::uint64_t, Row> read(collection_ref from) const {
+    std::map<std::uint64_t, Row> all;
+    page_request every;
+    every.limit = 100000;
+    const auto page = facade.list(from, every);
+    for (const auto& r : page->rows) all.emplace(r.id, *r.row.template as<Row>());
+    return all;
+  }
+};
+
+}  // namespace crema::sim

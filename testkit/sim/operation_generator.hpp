@@ -1,0 +1,39 @@
+// Generates client operations from the declaration: each HTTP verb and action of each context, with generated bodies.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "testkit/sim/field_values.hpp"
+#include "testkit/sim/workload.hpp"
+
+namespace crema::sim {
+
+/// A workload's `next` function. Each operation has its own random source, so omitting one changes the others as little as possible.
+class operation_generator {
+ public:
+  /// `system` must declare a verb, and it and `chosen` must outlive this object. `kept` lists the operations to send, from 1, ascending;
+  /// the others are replaced by reads. nullopt keeps all.
+  operation_generator(const system_declaration& system, const chosen_values& chosen, std::string currency, std::uint64_t seed,
+                      std::optional<std::vector<std::size_t>> kept);
+
+  client_operation operator()(testing::rng&, const client_knowledge& known) const;
+
+ private:
+  struct route {
+    const resource_declaration* resource;
+    const verb_declaration* verb;
+    std::vector<std::string> numbered_by;  // the collections whose numbers its aggregates have
+  };
+
+  const system_declaration& system_;
+  const chosen_values& chosen_;
+  std::string currency_;
+  std::uint64_t seed_;
+  std::optional<std::vector<std::size_t>> kept_;
+  std::vector<route> routes_;  // each is repeated according to its weight
+};
+
+}  // namespace crema::sim

@@ -1,0 +1,290 @@
+#include "testkit/sim/simulated_clients.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "testkit/sim/tokens.hpp"
+
+namespace crema::sim {
+
+using http::method;
+using nlohmann::json;
+
+namespace {
+
+constexpr std::size_t persons = 8;
+constexpr std::string_view follow_from = "/events?from=";
+constexpr std::int64_t patience_ms = 6000;  // the server's own: http/connection/session gives up a second after the request's time limit
+
+std::string header_of(const http::response& r, std::string_view name) {
+  const auto line = std::string(name) + ": ";
+  const auto at = r.headers.find(line);
+  if (at == std::string::npos) return {};
+  const auto from = at + line.size();
+  return r.headers.substr(from, r.headers.find('\r', from) - from);
+}
+
+bool is_read(method m) { return m == method::get || m == method::head; }
+
+}  // namespace
+
+simulated_clients::simulated_clients(const workload& s, const system_declaration& system, std::uint64_t seed, bool faults,
+                                     violations& found)
+    : workload_(s), system_(system), random_(seed), faults_(faults), found_(found), persons_(persons) {}
+
+// Without a response, the outcome is unknown. The client retries under the same key, or gives up.
+void simulated_clients::disconnect(person& p) {
+  if (!p.x) return;
+  const auto& a = asked_[*p.asking];
+  const bool again = a.keyed && !a.granted && (is_opening(a) || !random_.one_in(3));
+  p.x.reset();
+  if (!again) p.asking.reset();
+}
+
+void simulated_clients::forget_responses() {
+  for (auto& p : persons_) p = {};
+  for (auto& a : asked_) {
+    a.granted.reset();
+    a.missed.reset();
+  }
+  versions_.clear();
+  next_event_ = 0;
+}
+
+bool simulated_clients::content() const {
+  return std::none_of(persons_.begin(), persons_.end(), [](const auto& p) { return p.asking.has_value(); });
+}
+
+bool simulated_clients::ask(const std::vector<transport*>& facades, std::int64_t now_ms) {
+  if (facades.empty()) return false;
+  auto& opener = persons_.front();
+  const bool opened = opening_ == workload_.opening.size() && !(opener.asking && is_opening(asked_[*opener.asking]));
+  std::vector<person*> free;
+  for (auto& p : persons_)
+    if (!p.x && (p.asking || generating_) && (opened || &p == &opener)) free.push_back(&p);
+  if (free.empty()) return false;
+  auto& p = *free[random_.below(free.size())];
+  if (!p.asking) {
+    p.version_floor = 0;
+    p.must_find.reset();
+    const bool reads = opened && random_.one_in(4);
+    auto& a = begin(!opened ? workload_.opening[opening_++] : reads ? random_read(p) : workload_.next(random_, known_));
+    if (!opened) a.keyed = true;
+    if (opened && !reads) ++known_.operation_count;
+    p.asking = a.number - 1;
+  }
+  send(p, facades.size() == 1 ? *facades.front() : *facades[random_.below(facades.size())], now_ms);
+  return true;
+}
+
+asked& simulated_clients::begin(const client_operation& w) {
+  auto& a = asked_.emplace_back();
+  a.number = asked_.size();
+  a.verb = w.verb;
+  a.path = w.path;
+  a.body = w.body;
+  a.command = w.command;
+  if (workload_.uses_tokens) sign(a, w);
+  a.keyed = (w.verb == method::post || w.verb == method::patch) && !random_.one_in(5);
+  if (w.verb == method::patch || w.verb == method::put || w.verb == method::remove) {
+    const auto known = versions_.find(w.path);
+    if (known != versions_.end() && known->second > 0 && random_.one_in(6)) a.if_match = known->second;
+    if (w.verb == method::remove) versions_[w.path] = 0;
+  }
+  if (!is_read(w.verb) && w.path.find('/', 1) != std::string::npos) forget_links(resource_path(w.path));
+  known_.asked = asked_.size();
+  return a;
+}
+
+// The sender owns the resource that the path names, if a client has created it, or else what the body describes.
+void simulated_clients::sign(asked& a, const client_operation& w) const {
+  a.role = w.role;
+  const auto path = resource_path(w.path);
+  const auto made = std::ranges::find_if(asked_, [&](const asked& other) { return other.granted && other.granted->location == path; });
+  const auto& resource = made == asked_.end() ? w.body : made->granted->body;
+  std::vector<std::pair<std::string, std::string>> owned;
+  if (resource.contains(w.owner_field)) owned.emplace_back(w.owner_field, parameter_text(resource[w.owner_field]));
+  a.token = w.role.empty() ? staff_token() : token_for({w.role}, owned);
+}
+
+void simulated_clients::send(person& p, transport& through, std::int64_t now_ms) {
+  auto& a = asked_[*p.asking];
+  ++a.sent;
+  transcript_.append(std::to_string(now_ms)).append(" > ").append(std::to_string(a.number)).append("\n");
+  p.x = through.send(a.bytes());
+  p.times_out_at_ms = now_ms + patience_ms;
+  exchanges_.push_back(p.x);
+}
+
+void simulated_clients::time_out_requests(std::int64_t now_ms) {
+  for (auto& p : persons_)
+    if (p.x && (p.x->cut || (!p.x->answer && now_ms >= p.times_out_at_ms))) disconnect(p);
+}
+
+bool simulated_clients::hear(std::int64_t now_ms) {
+  std::vector<person*> answered;
+  for (auto& p : persons_)
+    if (p.x && p.x->answer) answered.push_back(&p);
+  if (answered.empty()) return false;
+  auto& p = *answered[random_.below(answered.size())];
+  auto& a = asked_[*p.asking];
+  const auto& r = *p.x->answer;
+  a.last_status = r.status;
+  transcript_.append(std::to_string(now_ms)).append(" < ").append(std::to_string(a.number)).append(" ");
+  transcript_.append(std::to_string(r.status)).append(" ").append(is_read(a.verb) && a.path.starts_with("/actuator") ? "" : r.body);
+  transcript_.append("\n");
+  expect_usual(p, a, r);
+  if (r.status >= 400) {
+    const auto problem = json::parse(r.body);
+    if (problem.value("outcome", "") == "not-done") ++a.refused;
+    a.last_problem = problem.value("detail", "");
+  }
+  if (workload_.follows_links && r.status < 300 && r.body.find("\"_links\"") != std::string::npos) note_links(json::parse(r.body));
+  if (is_read(a.verb))
+    check_reading(p, a, r);
+  else if (r.status < 300)
+    take_grant(a, r);
+  else
+    found_.expect(!a.granted || !a.keyed, "request ", a.number, " was granted, and is refused under the same key: ", r.status, " ", r.body);
+  const bool again = a.keyed && ((is_opening(a) && r.status >= 300) || (r.status >= 500 && random_.one_in(3)));
+  p.x.reset();
+  if (!again) p.asking.reset();
+  return true;
+}
+
+void simulated_clients::forget_links(const std::string& path) {
+  for (auto& [action, numbers] : known_.offering)
+    if (action.first == collection_of(path)) numbers.erase(number_at_end(path));
+}
+
+// Of a resource, or of each in a page.
+void simulated_clients::note_links(const json& body) {
+  if (body.contains("_embedded")) {
+    for (const auto& resource : body["_embedded"].front()) note_links(resource);
+    return;
+  }
+  const auto self = body["_links"]["self"].value("href", "");
+  const auto path = self.substr(std::min(self.size(), self.find('/', self.find("//") + 2)));
+  if (std::ranges::count(path, '/') != 2) return;
+  forget_links(path);
+  for (const auto& [name, link] : body["_links"].items())
+    if (link["href"] == self + "/" + name) known_.offering[{collection_of(path), name}].insert(number_at_end(path));
+}
+
+// The statuses that a correct client may receive.
+void simulated_clients::expect_usual(const person& p, const asked& a, const http::response& r) {
+  constexpr std::array usual{200U, 201U, 204U, 304U, 404U, 409U, 412U, 422U, 500U, 503U, 504U};
+  const bool known = std::find(usual.begin(), usual.end(), r.status) != usual.end() || (r.status == 403 && !a.role.empty());
+  if (a.path.starts_with(follow_from)) return expect_events(p, a, r);
+  const bool owed_to_faults = r.status != 500 || faults_;
+  found_.expect(known && owed_to_faults, "request ", a.number, " (", http::name_of(a.verb), " ", a.path, ") was answered ", r.status, " ",
+                r.body);
+}
+
+// Resuming from an offset where events were seen must return them. An offset beyond the end is reported as lost.
+void simulated_clients::expect_events(const person& p, const asked& a, const http::response& r) {
+  const auto from = std::stoull(a.path.substr(follow_from.size()));
+  const bool lost = r.status == 410 && from > p.events_floor;
+  found_.expect(r.status == 200 || r.status == 503 || (r.status == 500 && faults_) || lost, "request ", a.number, " (", a.path,
+                ") was answered ", r.status, ", and events were seen before ", p.events_floor, ": ", r.body);
+  if (const auto last = r.body.rfind("\"offset\":"); r.status == 200 && last != std::string::npos)
+    next_event_ = std::max<std::uint64_t>(next_event_, std::stoull(r.body.substr(last + 9)) + 1);
+}
+
+void simulated_clients::take_grant(asked& a, const http::response& r) {
+  grant now{r.status, {}, r.version, r.body.empty() ? json() : json::parse(r.body)};
+  if (const auto link = header_of(r, "Location"); !link.empty()) now.location = link.substr(link.find('/', link.find("//") + 2));
+  if (a.granted) {
+    const bool same = a.granted->location == now.location && a.granted->body == now.body && a.granted->version == now.version;
+    found_.expect(!a.keyed || same, "request ", a.number, " was answered ", a.granted->body.dump(), ", and under the same key ", r.body);
+    return;
+  }
+  const auto at = now.location.empty() ? resource_path(a.path) : now.location;
+  if (now.version && a.verb != method::remove) {
+    const auto [known, fresh] = versions_.try_emplace(at, *now.version);
+    if (!fresh && known->second > 0) known->second = std::max(known->second, *now.version);
+  }
+  if (!now.location.empty()) known_.made[collection_of(now.location)].push_back(number_at_end(now.location));
+  a.granted = std::move(now);
+}
+
+// Whether no client has requested its removal.
+bool simulated_clients::stays(const std::string& path) const {
+  const auto known = versions_.find(path);
+  return known != versions_.end() && known->second > 0;
+}
+
+// A read must return the acknowledged version or a later one.
+void simulated_clients::check_reading(const person& p, asked& a, const http::response& r) {
+  if (faults_ && p.x->store_failed) return;
+  if (faults_ && p.x->lacked_majority) return;  // tests/sim/liveness.cpp checks when a read must succeed
+  // Likewise tests/sim/outage.cpp, for the rows of other nodes. Even without faults, a simulated node's threads may be seconds late.
+  if (r.status == 503 && !system_.microservices.empty()) return;
+  if (p.version_floor > 0 && stays(a.path)) {
+    if (r.status == 404) a.missed = missed_row{a.path};
+    found_.expect(r.status == 200 || r.status == 404, a.path, " had version ", p.version_floor, ", and is answered ", r.status, " ",
+                  r.body);
+    found_.expect(!r.version || *r.version >= p.version_floor, a.path, " had version ", p.version_floor, ", and is shown with ",
+                  r.version.value_or(0));
+  }
+  if (!p.must_find || !stays(p.must_find->location)) return;
+  found_.expect(r.status == 200, a.path, " is answered ", r.status);
+  if (r.body.find(p.must_find->location + "\"") == std::string::npos) a.missed = p.must_find;
+}
+
+client_operation simulated_clients::random_read(person& p) {
+  std::vector<const asked*> made;
+  for (const auto& a : asked_)
+    if (a.granted && !a.granted->location.empty()) made.push_back(&a);
+  const auto* one = made.empty() ? nullptr : made[random_.below(made.size())];
+  switch (random_.below(one == nullptr ? 3 : 8)) {
+    case 0: {
+      // The shards of a simulated node cannot ask each other for their reports.
+      constexpr std::array paths{"/actuator/health", "/actuator/supervisors?shard=0", "/actuator/prometheus", "/actuator/contexts?shard=0",
+                                 "/actuator/traces", "/actuator/deadletters?shard=0"};
+      return {method::get, paths[random_.below(paths.size())]};
+    }
+    case 1:
+      p.events_floor = next_event_;
+      return {method::get, std::string(follow_from) + std::to_string(random_.below(1 + known_.asked * 3))};
+    case 2: {
+      const auto& c = system_.contexts[random_.below(system_.contexts.size())];
+      if (!c.resource && system_.views.empty()) return {method::get, "/"};
+      const auto& collection = c.resource ? c.resource->collection : system_.views.front().resource.collection;
+      return {method::get,
+              "/" + collection + "?page=" + std::to_string(random_.below(3)) + "&size=" + std::to_string(1 + random_.below(30))};
+    }
+    case 3:
+    case 4:
+      if (auto w = search_for(p, *one); !w.path.empty()) return w;
+      [[fallthrough]];
+    default: break;
+  }
+  const auto known = versions_.find(one->granted->location);
+  p.version_floor = known == versions_.end() ? 0 : known->second;
+  return {method::get, one->granted->location};
+}
+
+// A finder query for a created resource, using the values in its response. Empty if the collection has no finder.
+client_operation simulated_clients::search_for(person& p, const asked& made) {
+  const auto collection = collection_of(made.granted->location);
+  for (const auto& c : system_.contexts) {
+    if (!c.resource || c.resource->collection != collection || c.resource->finders.empty()) continue;
+    const auto& finder = c.resource->finders[random_.below(c.resource->finders.size())];
+    if (finder.is_index || finder.sum_of || finder.plain_array) return {};  // no path, or answers without links
+    auto path = "/" + collection + "/search/" + finder.name + "?size=1000";
+    for (const auto at : finder.fields) {
+      const auto& field = c.resource->row->fields[at];
+      if (field.has_parts() || !finder.among.empty()) return {};
+      const std::string name(field.name);
+      if (!made.granted->body.contains(name) || made.granted->body[name].is_null()) return {};
+      path += "&" + name + "=" + percent_encoded(parameter_text(made.granted->body[name]));
+    }
+    p.must_find = missed_row{made.granted->location, &finder};
+    return {method::get, path};
+  }
+  return {};
+}
+
+}  // namespace crema::sim

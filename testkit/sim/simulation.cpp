@@ -1,0 +1,407 @@
+#include "testkit/sim/simulation.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+
+#include "actors/supervision/services.hpp"
+#include "config/text_formats.hpp"
+#include "core/declaration/microservices.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "testkit/service_requests.hpp"
+#include "testkit/sim/answer_checks.hpp"
+#include "testkit/sim/checks.hpp"
+#include "testkit/sim/data_at_end.hpp"
+#include "testkit/sim/external_world.hpp"
+#include "testkit/sim/fault_driver.hpp"
+#include "testkit/sim/simulated_clients.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/sites/site.hpp"
+#include "testkit/sim/tokens.hpp"
+
+namespace crema::sim {
+
+using std::chrono::milliseconds;
+using testing::rng;
+
+namespace {
+
+constexpr std::uint64_t steps = 1500;                // scheduler steps during which clients send requests
+constexpr std::uint64_t steps_of_schedules = 50;     // enough for a due schedule to fire; quiescence does not wait for schedules
+constexpr milliseconds rest_limit{20 * 60 * 1000};   // of virtual time, without what is skipped for a timer
+constexpr std::chrono::hours timer_delay_max{6};     // a node adopts a jump of the clock late; all jumps of a run are less than this
+constexpr std::chrono::minutes clock_error_max{25};  // with services: two clocks differ by less than the hour that calls leave as a margin
+constexpr std::chrono::hours service_retry_max{12};  // a call whose error is stored is repeated for days
+constexpr std::uint64_t rest_steps_max = 500000;     // also catches a livelock in which time does not advance
+
+// Independent random streams: adding or removing a fault does not change the clients' operations.
+enum class stream : std::uint64_t {
+  composition = 1,
+  faults,
+  simulated_clients,
+  schedule,
+  disk,
+  transport,
+  skips,
+  limits,
+  services,
+  lies,
+  restore
+};
+std::uint64_t seed_of(std::uint64_t seed, stream s) { return seed * 0x9E3779B97F4A7C15ULL + static_cast<std::uint64_t>(s); }
+
+// A run's configuration. Some seeds use tiny limits, one record per commit, or passivation of every aggregate.
+struct furniture {
+  actors::runtime_settings node;
+  std::uint64_t ask_one_in = 1, commit_one_in = 1, time_one_in = 1, hear_one_in = 1;
+};
+
+// Mostly with short time-outs and pauses, so that calls are repeated while faults fire.
+void furnish_service(actors::context_settings& own, rng& random) {
+  own.bulkhead = actors::service_bulkhead;
+  if (!random.one_in(5)) own.bulkhead.call_timeout = milliseconds(random.between(30, 500));
+  if (random.one_in(4)) own.bulkhead.concurrent_max = static_cast<std::uint32_t>(random.between(1, 3));
+  own.bulkhead.open_time = milliseconds(random.between(5, 500));
+  if (!random.one_in(5)) own.service.retry_min = milliseconds(random.between(2, 20));
+  own.service.retry_max = service_retry_max;
+  own.service.rate_per_second = random.one_in(5) ? 100 : 0;
+}
+
+furniture configure_system(const workload& s, std::uint64_t seed, const fault_list& faults) {
+  rng random(seed_of(seed, stream::composition));
+  furniture f;
+  auto& n = f.node;
+  n.seed = seed;
+  n.faults_enabled = std::any_of(faults.begin(), faults.end(), [](const auto& one) { return !registry_name_of(one.kind).empty(); });
+  n.poison_attempts = 100;      // a dead letter is a violation
+  n.sort_rows_max = 1'000'000;  // checks read all rows of all shards as one page
+  n.partitions = static_cast<std::uint16_t>(1U << random.below(3));
+  n.batch_items_max = random.one_in(3) ? 1 : 4096;
+  n.idle = milliseconds(random.one_in(2) ? 20 : 30000);
+  n.active_max = random.one_in(3) ? 4 : 10000;
+  n.cached_max = seed % 2 == 0 ? 8 : n.cached_max;
+  n.mailbox_max = random.one_in(4) ? 2 : 10000;
+  n.restart_intensity = random.one_in(5) ? 10 : 1000;
+  n.backoff_max = milliseconds(50);
+  n.ask_time_limit = milliseconds(random.one_in(3) ? 30 : 2000);
+  n.notify_concurrent_max = random.one_in(2) ? 1 : 64;
+  n.notify_retry_max = milliseconds(500);
+  const auto system = s.declare();
+  for (const auto& setting : system.settings) n.system[setting.name] = setting.default_value;
+  s.configure_system(n.system, random);
+  // Time that is skipped for a timer also passes for a client that will ask again, and for a notification that will be tried again.
+  if (s.timers_run_for) n.idempotency_ttl = n.notify_age_max = std::chrono::years(100);
+  rng limits(seed_of(seed, stream::limits));
+  for (const auto& c : system.contexts) {
+    auto& own = n.contexts[c.name];
+    if (c.service) {
+      furnish_service(own, limits);
+      continue;
+    }
+    if (!c.is_used(n.system)) continue;
+    if (random.one_in(4)) own.slow_max = milliseconds(random.between(1, 20));
+    if (!random.one_in(4)) continue;
+    own.bulkhead.concurrent_max = static_cast<std::uint32_t>(random.between(1, 3));
+    own.bulkhead.queued_max = static_cast<std::uint32_t>(random.between(0, 3));
+    own.bulkhead.call_timeout = milliseconds(random.between(5, 200));
+    own.bulkhead.open_time = milliseconds(random.between(5, 500));
+  }
+  f.ask_one_in = 4 + random.below(30);
+  f.commit_one_in = 2 + random.below(30);
+  f.time_one_in = 4 + random.below(60);
+  f.hear_one_in = 1 + random.below(10);
+  return f;
+}
+
+system_declaration declare(const workload& s, const run_plan& plan) {
+  auto system = s.declare();
+  if (plan.ignores_placements) remove_placements(system);
+  if (plan.splits) split_at_random(system, plan.seed);
+  return system;
+}
+
+class seeded_run {
+ public:
+  seeded_run(const workload& s, const run_plan& plan)
+      : workload_(s),
+        plan_(plan),
+        furniture_(configure_system(s, plan.seed, plan.faults)),
+        system_(declare(s, plan)),
+        schedule_(seed_of(plan.seed, stream::schedule)),
+        simulated_clients_(s, system_, seed_of(plan.seed, stream::simulated_clients), !plan.faults.empty(), out_.found),
+        external_world_(
+            s, system_, furniture_.node.system, seed_of(plan.seed, stream::services), plan.broken,
+            [this] { return site_ ? site_->now_ms() - began_ms_ : 0; }, out_.found) {}
+
+  ~seeded_run() { site_.reset(); }  // its actors call the outside until they end
+
+  // Reading corrupt data throws, but no run should ever read any.
+  run_result go() {
+    try {
+      site_ = make_site();
+      began_ms_ = site_->now_ms();
+      fault_driver fault_driver(plan_.faults, *site_, external_world_);
+      live(fault_driver);
+      out_.fired_faults = fault_driver.fired_faults();
+      site_->add_cross_shard_asks(out_.cross_shard_asks);
+      out_.cases = external_world_.cases();
+    } catch (const storage::storage_error& e) { out_.found.add("the stored data cannot be read: ", e.what()); }
+    return std::move(out_);
+  }
+
+ private:
+  void live(fault_driver& fault_driver) {
+    const auto stretch = plan_.stretch * (plan_.nodes > 1 || plan_.splits ? shards_ : 1);  // each shard takes steps
+    for (std::uint64_t step = 0; step < steps * stretch; ++step) {
+      if (step % stretch == 0 && fault_driver.fire_fault(step / stretch) == fault_kind::restore) {
+        simulated_clients_.forget_responses();
+        external_world_.note_restore();
+      }
+      fault_driver.start_contexts();
+      if (schedule_.one_in(furniture_.time_one_in)) site_->pass_time(some_time());
+      take_step(some_time());
+    }
+    fault_driver.end();
+    simulated_clients_.stop_generating();
+    if (workload_.timers_run_for) timers_end_ms_ = site_->now_ms() + workload_.timers_run_for->count();
+    come_to_rest(fault_driver);
+    external_world_.end_faults();
+    for (int day = 0; day < external_world_.quiet_days() && out_.found.none(); ++day) pass_quiet_day(fault_driver);
+    if (out_.found.none()) {  // the checks must also hold after a recovery
+      site_->restart();
+      come_to_rest(fault_driver);
+    }
+    look();
+  }
+
+  void pass_quiet_day(fault_driver& fault_driver) {
+    external_world_.begin_quiet_day();
+    come_to_rest(fault_driver);
+    site_->pass_time(std::chrono::days(1));
+    if (timers_end_ms_) *timers_end_ms_ += milliseconds(std::chrono::days(1)).count();
+    for (std::uint64_t step = 0; step < steps_of_schedules; ++step) take_step(some_time());
+    come_to_rest(fault_driver);
+    if (!out_.found.none()) return;
+    auto now = state_of(*site_->acting().front(), site_->facade());
+    now.shards = site_->acting();
+    external_world_.end_quiet_day(data_at_end(now));
+  }
+
+  std::unique_ptr<site> make_site() {
+    site_plan p;
+    p.declare = [this] {
+      auto system = declare(workload_, plan_);
+      if (plan_.broken) break_rules(system, *plan_.broken);
+      if (plan_.broken == canary::call_before_commit) external_world_.send_when_recorded(system);
+      return system;
+    };
+    p.actors = furniture_.node;
+    p.costly_event = workload_.costly_event;
+    p.broken = plan_.broken;
+    p.disk_seed = seed_of(plan_.seed, stream::disk);
+    p.transport_seed = seed_of(plan_.seed, stream::transport);
+    p.commit_one_in = furniture_.commit_one_in;
+    p.transport_of = [this](testing::virtual_node& node, shard_id shard) { return external_world_.transport_of(node, shard); };
+    p.webhooks = testing::webhook_dependencies_of(furniture_.node.system, external_world_.secrets());
+    if (workload_.uses_tokens) p.server.tokens = required_tokens();
+    if (external_world_.has_services()) p.clock_error_max = clock_error_max;
+    if (plan_.splits) shards_ = total_shards(p.declare(), plan_.shards);
+    if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, shards_, schedule_, out_.found);
+    return make_one_node(p, plan_.on_files, shards_, schedule_, out_.found);
+  }
+
+  /// If everything is idle, time advances by `pause`.
+  void take_step(milliseconds pause) {
+    ++out_.steps;
+    simulated_clients_.time_out_requests(site_->now_ms());
+    if (schedule_.one_in(furniture_.ask_one_in)) simulated_clients_.ask(site_->facades(), site_->now_ms());
+    if (schedule_.one_in(furniture_.hear_one_in)) simulated_clients_.hear(site_->now_ms());
+    external_world_.take_step([this] { return site_->facades(); });
+    site_->take_step(std::clamp(external_world_.until_next().value_or(pause), milliseconds(1), pause));
+  }
+  milliseconds some_time() { return milliseconds(1 + schedule_.below(5)); }
+
+  bool somebody_waits() const {
+    const auto is_open = [](const exchange_ptr& x) { return !x->cut && x->answers == 0; };  // its client may have given up
+    return !simulated_clients_.content() || external_world_.waits_for_a_node() ||
+           (plan_.splits && std::ranges::any_of(simulated_clients_.exchanges(), is_open));
+  }
+  std::string why_not_converged() {
+    auto lacks = somebody_waits() ? "a client is still waiting" : site_->why_not_converged();
+    return lacks.empty() && external_world_.until_next() ? "a service still has something to do" : lacks;
+  }
+  // After the faults end, the system must become quiescent within a bound of virtual time. Time steps grow while only timers remain.
+  void come_to_rest(fault_driver& fault_driver) {
+    constexpr milliseconds shortest{1}, longest{30000};
+    const bool has_calls = external_world_.has_services();
+    const milliseconds allowed = has_calls ? 3 * external_world_.key_lifetime() + std::chrono::days(3) : rest_limit;
+    auto limit_ms = site_->now_ms() + allowed.count();
+    const auto has_time = [&] {
+      return site_->now_ms() < std::max(limit_ms, began_ms_ + external_world_.planned_until_ms() + allowed.count());
+    };
+    const auto steps_limit = out_.steps + rest_steps_max;
+    auto lacks = why_not_converged();
+    for (auto pause = shortest; !lacks.empty() && site_->does_not_start().empty() && has_time() && out_.steps < steps_limit;
+         lacks = why_not_converged()) {
+      fault_driver.start_contexts();
+      if (const auto left = timers_end_ms_ ? only_time_left() : std::nullopt; left && *left > -timer_delay_max) {
+        if (*left > shortest && site_->now_ms() + left->count() > *timers_end_ms_) return;
+        if (*left > shortest) site_->pass_time(*left);
+        limit_ms = site_->now_ms() + allowed.count();
+      }
+      if (has_calls) skip_back_off();
+      pause = somebody_waits() || site_->works() ? shortest : std::min(pause * (has_calls ? 4 : 2), longest);
+      take_step(pause);
+    }
+    out_.found.expect(lacks.empty(), "the system does not become idle: ", lacks);
+  }
+  // A node's periodic work keeps pauses short, so a back-off of hours would take more steps than a run has.
+  void skip_back_off() {
+    if (somebody_waits() || site_->works()) return;
+    const auto shards = site_->acting();
+    if (const auto next = until_next_try(shards))
+      site_->pass_time(std::max(milliseconds(0),
+                                std::min({*next, until_next_timer(shards).value_or(*next), external_world_.until_next().value_or(*next)})));
+  }
+  /// How long until the next timer or the next action of a service, if nothing else is left to do.
+  std::optional<milliseconds> only_time_left() {
+    if (somebody_waits()) return std::nullopt;
+    const auto lacks = site_->why_not_converged();
+    if (lacks.empty()) return external_world_.until_next();
+    if (!lacks.ends_with(timers_wait)) return std::nullopt;
+    return std::min(*until_next_timer(site_->acting()), external_world_.until_next().value_or(milliseconds::max()));
+  }
+
+  void look() {
+    out_.requests = simulated_clients_.requests().size();
+    out_.lives = site_->lives();
+    for (const auto& a : simulated_clients_.requests()) out_.granted += a.granted ? 1 : 0;
+    const auto shards = site_->acting();
+    if (shards.empty()) return;
+    if (plan_.tamper) plan_.tamper(*shards.front()->disk());
+    auto end = state_of(*shards.front(), site_->facade());
+    end.shards = shards;
+    end.of_services = external_world_.transcript();
+    std::vector<final_state> by_shard;
+    for (auto* n : shards) {
+      auto& own = by_shard.emplace_back(state_of(*n, n->node()));
+      own.journal = read_journal(*n->disk(), n->system());
+      std::ranges::copy_if(external_world_.sent(), std::back_inserter(own.sent), [&](const auto& s) { return shards[s.shard] == n; });
+      end.journal.insert(end.journal.end(), own.journal.begin(), own.journal.end());
+    }
+    std::ranges::stable_sort(end.journal, {}, &storage::journal_record::sequence);
+    if (plan_.show) plan_.show(end);
+    out_.records = end.journal.size();
+    out_.hash = hash_of(end);
+    check_exchanges(simulated_clients_.exchanges(), out_.found);
+    if (!check_views_complete(by_shard, out_.found)) return;
+    if (shards.size() > 1 && out_.found.none()) {
+      std::optional<transport> of_leaders;  // a node would wait for the other microservices
+      auto& api = plan_.splits ? of_leaders.emplace(site_->facade(), shards.front()->clock(), plan_.seed) : *site_->facades().front();
+      api.confirms_reads = false;  // all replicas are up to date
+      check_same_as_one_shard(by_shard, api, out_.found);
+    }
+    external_world_.check(data_at_end(end));
+    check_system(end, out_.found);
+    for (const auto& own : by_shard) check_shard(own, out_.found);
+    workload_.check(end, out_.found);
+    site_->check(out_.found);
+  }
+  /// Without its journal.
+  final_state state_of(testing::virtual_node& n, const system_facade& facade) const {
+    final_state end{n.system(),        furniture_.node.system, facade, *n.disk(), {}, simulated_clients_.requests(),
+                    n.sink->delivered, plan_.nodes > 1};
+    end.refusal_may_be_one_event = workload_.refusal_may_be_one_event;
+    if (timers_end_ms_) end.timers_end_ms = n.shared().time.wall().ms;
+    end.shards = {&n};
+    end.is_restored = external_world_.has_seen_restore();
+    return end;
+  }
+  std::uint64_t hash_of(const final_state& end) const {
+    const auto types = end.system.catalog();
+    auto hash = XXH3_64bits(simulated_clients_.transcript().data(), simulated_clients_.transcript().size());
+    for (const auto& line : end.of_services) hash = XXH3_64bits_withSeed(line.data(), line.size(), hash);
+    for (const auto& r : end.journal) {
+      const auto body = storage::encode_body(r, types);
+      hash = XXH3_64bits_withSeed(body.data(), body.size(), hash ^ r.sequence);
+    }
+    return hash;
+  }
+
+  const workload& workload_;
+  const run_plan& plan_;
+  shard_id shards_ = plan_.shards;  // of all microservices
+  run_result out_;
+  const furniture furniture_;
+  const system_declaration system_;
+  rng schedule_;
+  simulated_clients simulated_clients_;
+  std::int64_t began_ms_ = 0;                  // by the site's clock
+  std::optional<std::int64_t> timers_end_ms_;  // by the site's clock
+  std::unique_ptr<site> site_;                 // declared after the clients, whose requests it may still hold
+  external_world external_world_;              // after the site, whose clock a fake may read when it is made
+};
+
+}  // namespace
+
+fault_list faults_of(std::uint64_t seed, place where) {
+  rng random(seed_of(seed, stream::faults));
+  return draw_faults(random, steps, where);
+}
+
+fault_list with_skips_to_timers(fault_list faults, std::uint64_t seed) {
+  rng random(seed_of(seed, stream::skips));
+  for (auto n = random.below(4); n > 0; --n) faults.push_back({fault_kind::skip_to_timer, random.below(steps), random.below(100)});
+  std::ranges::stable_sort(faults, {}, &fault::step);
+  return faults;
+}
+
+fault_list with_service_faults(fault_list faults, std::uint64_t seed) {
+  constexpr std::uint64_t pick_max = 10000;
+  rng random(seed_of(seed, stream::lies));
+  for (const auto kind : all_fault_kinds())
+    if (is_service_message_fault(kind) && random.one_in(2)) faults.push_back({kind, random.below(steps / 3), random.below(pick_max)});
+  for (auto n = random.below(3); n > 0; --n) faults.push_back({fault_kind::service_outage, random.below(steps), random.below(pick_max)});
+  std::ranges::stable_sort(faults, {}, &fault::step);
+  return faults;
+}
+
+fault_list with_restore(fault_list faults, std::uint64_t seed) {
+  rng random(seed_of(seed, stream::restore));
+  if (random.one_in(2)) faults.push_back({fault_kind::restore, steps - 1 - random.below(steps / 3), random.below(10000)});
+  std::ranges::stable_sort(faults, {}, &fault::step);
+  return faults;
+}
+
+// Files take twice as long. Seven has no factor in common with the number of Crema's own systems, so each gets its share.
+place place_of_seed(std::uint64_t seed, std::size_t nodes) {
+  constexpr std::uint64_t on_files_one_in = 7;
+  return nodes > 1 ? place::on_cluster : seed % on_files_one_in == 0 ? place::on_files : place::in_memory;
+}
+
+void remove_placements(system_declaration& system) {
+  for (auto& c : system.contexts)
+    if (!c.parent) c.placement_hash = nullptr;
+  for (auto& v : system.views)
+    if (v.placement && (v.placement->kind == placement_kind::placed_by || v.placement->kind == placement_kind::lives_with))
+      v.placement.reset();
+}
+
+// Half of the seeds give each context a microservice of its own.
+void split_at_random(system_declaration& system, std::uint64_t seed) {
+  rng random(seed);
+  std::vector<std::string> groups;
+  const bool may_share = random.one_in(2);
+  for (const auto& c : system.contexts) {
+    if (c.service) continue;
+    if (may_share && groups.size() >= 2 && !random.one_in(3))
+      groups[random.below(groups.size())] += "+" + c.name;
+    else
+      groups.push_back(c.name);
+  }
+  split_into_microservices(system, groups);
+}
+
+run_result run(const workload& s, const run_plan& plan) { return seeded_run(s, plan).go(); }
+
+}  // namespace crema::sim

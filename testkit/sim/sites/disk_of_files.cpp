@@ -1,0 +1,208 @@
+#include <xxhash.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <string>
+#include <utility>
+
+#include "storage/filtered/filtered_store.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/log/log_recovery.hpp"
+#include "storage/kv/logged/logged_store.hpp"
+#include "storage/maintenance/page_damage.hpp"
+#include "storage/node_store.hpp"
+#include "testkit/disk/scratch_disk.hpp"
+#include "testkit/sim/sites/disk.hpp"
+
+namespace crema::sim {
+
+namespace {
+
+using storage::storage_errc;
+using storage::storage_error;
+using testing::faulty_disk;
+using testing::rng;
+namespace fs = std::filesystem;
+
+// Small enough that each run has flushes, new segments and recycled segments. Background threads are disabled.
+storage::node_store_options options_of(rng random) {
+  storage::node_store_options o;
+  o.filter_bytes = 0;  // the simulation has one of its own
+  o.state.map_bytes_max = 64ULL << 20U;
+  o.state.map_reserve_bytes = 1ULL << 20U;
+  o.state.reserve_bytes = 0;  // a run must not depend on the machine's free space
+  o.state.preallocate_bytes = 128ULL << 10U;
+  o.log.log.segment_bytes = 2048ULL << random.below(5);
+  o.log.log.ahead = o.log.flush_in_background = false;
+  o.log.flush_bytes = 8192ULL << random.below(5);
+  return o;
+}
+
+struct place_of_byte {
+  fs::path file;
+  std::uint64_t at = 0;
+};
+
+// Picks a byte of the live log before its last entry. A corrupt last entry is indistinguishable from a torn write.
+std::optional<place_of_byte> some_byte_of_log(const fs::path& directory, std::uint64_t pick) {
+  if (!storage::id_of_log(directory)) return std::nullopt;
+  const auto log = storage::recover_log(directory, {}, [](const storage::log_entry&) {});
+  const auto& end = log.known_durable;
+  const auto bytes_of = [&](const storage::recovered_segment& s) {
+    return s.number < end.segment ? s.end : s.number == end.segment ? end.offset : 0;
+  };
+  std::uint64_t all = 0;
+  for (const auto& s : log.segments) all += bytes_of(s);
+  if (all == 0) return std::nullopt;
+  pick %= all;
+  auto in = log.segments.begin();
+  for (; pick >= bytes_of(*in); ++in) pick -= bytes_of(*in);
+  return place_of_byte{directory / storage::segment_name(in->number), pick};
+}
+
+void flip(const place_of_byte& p) { faulty_disk::flip_bit(p.file, p.at, p.at % 8); }
+
+class disk_of_files final : public simulated_disk {
+ public:
+  disk_of_files(std::uint64_t seed, std::optional<canary> broken, violations& found)
+      : simulated_disk(seed), random_(seed), options_(options_of(rng(seed + 1))), broken_(broken), found_(found) {}
+
+  std::shared_ptr<storage::store> mount() override {
+    const auto damaged = std::exchange(damaged_, std::nullopt);
+    if (damaged) look_at_damaged_state(*damaged);
+    auto opened = damaged ? open_damaged_log(*damaged) : open();
+    if (broken_ == canary::answer_before_sync) disk().ignore_syncs();
+    if (broken_ == canary::forget_names) disk().ignore_syncs_of_names();
+    return storage::make_filtered_store(storage::make_faulty_store(std::move(opened), plan_), filter_bytes, storage::learning::at_opening);
+  }
+
+  void begin_crash() override {
+    if (!has_power())
+      dies_ = by::power_cut;
+    else
+      dies_ = random_.one_in(2) ? by::power_cut : random_.one_in(2) ? by::kill : by::itself;
+    if (dies_ != by::itself) disk().cut_power();
+  }
+  void end_crash() override {
+    if (dies_ == by::power_cut || (dies_ == by::itself && !has_power()))
+      disk().restart(random_.below(~std::uint64_t{0}));
+    else
+      disk().go_on();
+    failed_ = false;
+    if (room_) disk().fill_up(*room_);
+    if (const auto n = std::exchange(cut_again_in_, 0); n > 0) cut_in(n);
+  }
+  bool is_usable() const override { return has_power() && !failed_; }
+
+  void fill_up(std::uint64_t pick) override { disk().fill_up(room_.emplace(8 * pick)); }
+  bool fire_fault(const fault& f) override {
+    constexpr std::uint64_t soon = 60;  // operations: a few commits, or an opening
+    const auto n = 1 + f.pick % soon, more = f.pick / soon;
+    switch (f.kind) {
+      case fault_kind::cut_power:
+        cut_in(n);
+        cut_again_in_ = more % 2 == 0 ? 0 : 1 + more / 2 % soon;
+        return true;
+      case fault_kind::fail_file: disk().fail_operation(disk().operations() + n, more % 2 == 0 ? EIO : ENOSPC); return true;
+      case fault_kind::flip_bit: damaged_ = f.pick; return true;
+      default: return false;
+    }
+  }
+  void heal() override {
+    simulated_disk::heal();
+    room_.reset();
+    damaged_.reset();
+    cut_again_in_ = 0;
+    disk().forget_faults();
+  }
+
+ private:
+  // A killed process leaves its writes in the page cache. So does one that exits, which may write more first.
+  enum class by : std::uint8_t { itself, kill, power_cut };
+
+  faulty_disk& disk() { return *scratch_.disk; }
+  bool has_power() const { return scratch_.disk->has_power(); }
+  void cut_in(std::uint64_t operations) { disk().cut_power_at(disk().operations() + operations); }
+
+  std::unique_ptr<storage::store> open_store(bool read_only = false) {
+    auto o = options_;
+    o.state.read_only = read_only;
+    o.log.new_log_id = random_.below(~std::uint64_t{0});
+    o.log.on_failure = [this](const std::string& /*why*/) { failed_ = true; };
+    return storage::open_node_store(data_, o);
+  }
+  std::unique_ptr<storage::store> open() try {
+    // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
+    if (broken_ == canary::answer_before_sync && fs::exists(data_ / storage::data_file_name))
+      storage::require_intact_pages(data_, "The disk lies");
+    return open_store();
+  } catch (const storage_error& e) {
+    const bool owed_to_faults = !has_power() || e.code() == storage_errc::io || e.code() == storage_errc::full;
+    if (!owed_to_faults && !std::exchange(refused_, true)) found_.add("nothing is damaged, but the node does not start: ", e.what());
+    throw;
+  }
+
+  // Either the node reports the corruption and gets an intact log, or the rest of the run must show that it is harmless.
+  std::unique_ptr<storage::store> open_damaged_log(std::uint64_t pick) {
+    const auto directory = storage::log_directory_of(data_);
+    const auto place = some_byte_of_log(directory, pick);
+    if (!place) return open();
+    disk().forget_faults();  // so that any error is due to the corruption
+    flip(*place);
+    try {
+      return open_store();
+    } catch (const storage_error&) {
+      if (broken_ == canary::cut_damaged_log) {
+        const auto none = [](const storage::log_entry&) {};
+        storage::truncate_log(directory, storage::find_damage(directory, {}, none, none));
+      } else {
+        flip(*place);
+      }
+    }
+    return open();
+  }
+
+  // Reading corrupt data must fail or return the original values. Nothing is written, since data derived from it could not be repaired.
+  void look_at_damaged_state(std::uint64_t pick) {
+    const auto before = readable();
+    if (!before) return;  // nothing was made yet
+    const auto file = data_ / storage::data_file_name;
+    const place_of_byte place{file, rng(pick).below(fs::file_size(file))};
+    flip(place);
+    const auto after = readable();
+    flip(place);
+    found_.expect(!after || *after == *before, "a bit of byte ", place.at, " of the data file is flipped, and other data is read");
+  }
+  // A digest of all data, or nullopt if corruption is reported.
+  std::optional<std::uint64_t> readable() try {
+    if (!storage::check_pages(data_ / storage::data_file_name).sound()) return std::nullopt;
+    const auto opened = open_store(true);
+    const auto now = opened->read();
+    std::uint64_t hash = 0;
+    const auto add = [&](std::string_view bytes) { hash = XXH3_64bits_withSeed(bytes.data(), bytes.size(), hash); };
+    for (std::size_t t = 0; t < storage::table_count; ++t)
+      for (const auto at = now->open(static_cast<storage::table>(t)); at->next();) add(at->key()), add(at->value());
+    return hash;
+  } catch (const storage_error&) { return std::nullopt; }
+
+  rng random_;
+  const storage::node_store_options options_;
+  const std::optional<canary> broken_;
+  violations& found_;
+  testing::scratch_disk scratch_;
+  const fs::path data_ = scratch_.root / "data";
+  by dies_ = by::itself;
+  bool failed_ = false;                   // a flush failed, so the process must exit
+  bool refused_ = false;                  // a node falsely reported corruption
+  std::optional<std::uint64_t> damaged_;  // selects the corruption to apply at the next start
+  std::optional<std::uint64_t> room_;     // the remaining bytes while the disk is full
+  std::uint64_t cut_again_in_ = 0;        // operations after the next restart; 0: not
+};
+
+}  // namespace
+
+std::unique_ptr<simulated_disk> make_disk_of_files(std::uint64_t seed, std::optional<canary> broken, violations& found) {
+  return std::make_unique<disk_of_files>(seed, broken, found);
+}
+
+}  // namespace crema::sim

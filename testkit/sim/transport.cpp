@@ -1,0 +1,179 @@
+#include "testkit/sim/transport.hpp"
+
+#include <algorithm>
+#include <boost/asio/buffer.hpp>
+#include <boost/beast/http/error.hpp>
+
+#include "http/connection/parser.hpp"
+#include "http/connection/request_telemetry.hpp"
+#include "http/message/forwarded.hpp"
+#include "http/message/problem.hpp"
+#include "http/message/representation.hpp"
+#include "http/resources/feed.hpp"
+#include "storage/store.hpp"
+
+namespace crema::sim {
+
+using namespace http;
+
+namespace {
+
+void answer(exchange& x, const std::function<response()>& make, bool granted) {
+  auto made = x.cut ? std::nullopt : std::optional(make());  // the connection may break meanwhile
+  ++x.answers;
+  if (x.cut)
+    x.granted_after_cut = x.granted_after_cut || granted;
+  else
+    validate(x.answer.emplace(std::move(*made)), x.request, x.kept);
+}
+
+bool parse(std::string_view bytes, request& into, const server_settings& limits) {
+  request_parser parser(into, limits);
+  parser.eager(true);
+  boost::beast::error_code ec;
+  parser.put(boost::asio::buffer(bytes.data(), bytes.size()), ec);
+  return !ec && parser.is_done() && !check_header(into, parser.chunked());
+}
+
+}  // namespace
+
+transport::transport(system_facade& facade, const actors::clock& time, std::uint64_t seed, webhook_dependencies webhooks,
+                     server_settings settings)
+    : settings_(std::move(settings)),
+      facade_(facade),
+      time_(time),
+      systems_(settings_, {{.prefix = "", .facade = &facade, .webhooks = std::move(webhooks)}}),
+      id_state_(seed) {
+  systems_.handle_other_nodes([](const std::function<void()>& work) { work(); });
+}
+
+transport::~transport() { close(); }
+
+void transport::close() {
+  if (std::exchange(is_closed_, true)) return;
+  systems_.handle_other_nodes({});
+  for (const auto& x : open_) x->cut = true;
+}
+
+exchange_ptr transport::send(std::string_view bytes) {
+  auto x = std::make_shared<exchange>();
+  std::erase_if(open_, [](const auto& o) { return o->answers > 0; });
+  open_.push_back(x);
+  auto& r = x->request;
+  r.remote_address = "127.0.0.1";
+  r.local_authority = "127.0.0.1:8080";
+  if (!parse(bytes, r, settings_)) {
+    answer(
+        *x,
+        [&] {
+          return render(problem{problem_code::bad_request, "The request cannot be read."}, r);
+        },
+        false);
+    return x;
+  }
+  r.now = time_.wall();
+  r.times = systems_.time_format_at(r.target);
+  read_forwarded(r, address_list({}));
+  if (auto sent = parse_traceparent(r.traceparent)) {
+    r.trace = *sent;
+    fill_id(r.trace.span_id, id_state_);
+  } else {
+    r.trace = new_trace(id_state_);
+  }
+  if (!confirms_reads || !facade_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
+    route(x);
+  else
+    facade_.await_linearizable_of(systems_.find(r.target)->reads_of(r),
+                                  [this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
+                                    const auto waiting = weak.lock();
+                                    if (!waiting || waiting->cut) return;
+                                    waiting->lacked_majority = why.has_value();
+                                    if (why)
+                                      answer(
+                                          *waiting, [&] { return render(*why, waiting->request); }, false);
+                                    else
+                                      route(waiting);
+                                  });
+  return x;
+}
+
+void transport::route(const exchange_ptr& x) {
+  if (!facade_.queries_wait({})) return route_now(x);
+  run_blocking([this, x] { is_closed_ ? void() : route_now(x); });
+}
+
+void transport::route_now(const exchange_ptr& x) try {
+  execute_action(x, http::route(*systems_.find(x->request.target), x->request));
+} catch (const query_rejected& e) {
+  answer(
+      *x, [&] { return render(e.why(), x->request); }, false);
+} catch (const storage::storage_error& e) {
+  // A read may come between a failed write and the end of the node. Corrupt data is still a violation.
+  if (e.code() != storage::storage_errc::io) throw;
+  const problem failed{problem_code::internal, e.what()};
+  x->store_failed = true;
+  x->answers = 1;
+  if (!x->cut) x->answer = render(failed, x->request);
+}
+
+void transport::execute_action(const exchange_ptr& x, action todo) {
+  if (auto* plan = std::get_if<reader_plan>(&todo.what)) return execute_action(x, plan->then(x->request, plan->read()));
+  x->kept = systems_.cache_policy_of(todo.route) != cache_policy::no_store && !std::holds_alternative<stream_plan>(todo.what);
+  if (auto* plan = std::get_if<ask_plan>(&todo.what)) return ask(x, std::move(*plan));
+  if (auto* plan = std::get_if<operation_plan>(&todo.what)) return operate(x, *plan);
+  answer(
+      *x,
+      [&]() -> response {
+        if (auto* ready = std::get_if<response>(&todo.what)) return std::move(*ready);
+        if (auto* plan = std::get_if<background_plan>(&todo.what)) return plan->run();
+        if (auto* plan = std::get_if<wait_plan>(&todo.what)) return plan->respond(plan->row);
+        if (auto* plan = std::get_if<chunked_plan>(&todo.what)) return whole_body(std::move(*plan), x->request);
+        return whole_stream(std::get<stream_plan>(todo.what));
+      },
+      false);
+}
+
+void transport::ask(const exchange_ptr& x, ask_plan plan) {
+  auto command = plan.command;
+  x->plan.emplace(std::move(plan));
+  const auto* at = systems_.find(x->request.target);
+  facade_.ask(std::move(command), [this, x, at](const command_response& a) {
+    const auto respond = [x, at, a] {
+      const auto make = [&] {
+        try {
+          return answered(*at, x->request, *x->plan, a);
+        } catch (const query_rejected& e) { return render(e.why(), x->request); }
+      };
+      answer(*x, make, !a.refused);
+    };
+    !x->cut&& a.refused&& facade_.queries_wait({}) ? run_blocking(respond) : respond();  // to say why, its row may be read
+  });
+}
+
+void transport::operate(const exchange_ptr& x, const operation_plan& plan) {
+  plan.start([x](const make_response& make) {
+    answer(
+        *x, [&] { return make(x->request); }, false);
+  });
+}
+
+response transport::whole_body(chunked_plan plan, const request& r) {
+  for (auto more = result<bool>(true); *more;)
+    if (more = plan.next(plan.head.body); !more) return render(more.why(), r);
+  return std::move(plan.head);
+}
+
+// Reads all pages up to the current end, without following the stream.
+response transport::whole_stream(stream_plan plan) const {
+  response r{200, plan.sse ? content::sse : content::ndjson, {}, {}, false};
+  if (!plan.lost.empty()) append_feed_reset(r.body, facade_, plan.lost);
+  for (bool at_end = !plan.lost.empty(); !at_end && !is_closed_;) {
+    const auto found = facade_.events(plan.query);
+    for (const auto& e : found.events) append_feed_entry(r.body, facade_, e, plan.sse);
+    plan.query.from = found.next;
+    at_end = found.at_end;
+  }
+  return r;
+}
+
+}  // namespace crema::sim

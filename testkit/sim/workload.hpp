@@ -1,0 +1,80 @@
+// A system's simulation workload: its clients' operations, and its final invariants. It is generated from the declaration
+// (operation_generator.hpp), or written by hand, as in behaviors/cafeteria/tests/workload.cpp.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <crema/declaration.hpp>
+#include <crema/testing/fake_services.hpp>
+#include "actors/settings.hpp"
+#include "http/message/message.hpp"
+#include "testkit/rng.hpp"
+#include "testkit/sim/final_state.hpp"
+#include "testkit/sim/violations.hpp"
+
+namespace crema::sim {
+
+/// A client operation.
+struct client_operation {
+  http::method verb = http::method::get;
+  std::string path;
+  nlohmann::json body = {};                 ///< null: none
+  const record_type* command = nullptr;     ///< its command type, if the workload names it
+  std::string role = {}, owner_field = {};  ///< the grant that it uses, in a run with tokens. No role: it is sent by staff
+};
+
+/// The clients' shared knowledge: the numbers of created aggregates by collection, and the request count.
+struct client_knowledge {
+  std::map<std::string, std::vector<std::uint64_t>> made;
+  /// By collection and action: the aggregates whose last response had that link. A change that is under way takes them out.
+  std::map<std::pair<std::string, std::string>, std::set<std::uint64_t>> offering;
+  std::size_t asked = 0;
+  std::size_t operation_count = 0;  ///< of those, the ones that the workload's `next` has made
+
+  /// The number of an aggregate in the collection, usually a recent one; 1 if none is known.
+  std::uint64_t some(const std::string& collection, testing::rng& random) const {
+    const auto at = made.find(collection);
+    if (at == made.end() || at->second.empty()) return 1;
+    constexpr std::size_t recent = 6;
+    const auto count = at->second.size();
+    const auto from = count > recent && !random.one_in(4) ? count - recent : 0;
+    return at->second[from + random.below(count - from)];
+  }
+};
+
+/// Deliberate bugs in a system's own rules, by name. Each function replaces a rule with a faulty one.
+using rule_canaries = std::map<std::string, void (*)(system_declaration&)>;
+
+struct workload {
+  std::string_view system;
+  std::function<system_declaration()> declare;
+  /// Chooses the system's own settings for this seed.
+  std::function<void(system_settings& settings, testing::rng& random)> configure_system;
+  std::vector<client_operation> opening;  ///< sent sequentially, before all other requests
+  std::function<client_operation(testing::rng& random, const client_knowledge& known)> next;
+  /// Runs once the system is quiescent.
+  std::function<void(const final_state& end, violations& found)> check;
+
+  /// Set: a timer that is due later than this after the faults have ended need not fire.
+  std::optional<std::chrono::milliseconds> timers_run_for = {};
+  /// False: a refused chain records nothing, or an event and its undoing. Then a record of one event proves success.
+  bool refusal_may_be_one_event = false;
+  /// A workload with services must set `timers_run_for`.
+  testing::fake_services::factories services = {};
+  bool follows_links = false;  ///< the clients keep client_knowledge::offering
+  bool uses_tokens = false;    ///< the nodes require a token
+  /// An event that an external service causes, and whose loss is costly, such as a payment. Most restores aim at one.
+  const record_type* costly_event = nullptr;
+  rule_canaries canaries = {};
+};
+
+}  // namespace crema::sim

@@ -1,0 +1,344 @@
+#include <crema/testing/test_node.hpp>
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include <crema/testing/given_when_then.hpp>
+#include "actors/stored_feed.hpp"
+#include "actors/supervision/services.hpp"
+#include "app/client/node_client.hpp"
+#include "config/text_formats.hpp"
+#include "storage/backup/directory_store.hpp"
+#include "storage/backup/download.hpp"
+#include "storage/backup/restore/restore.hpp"
+#include "storage/kv/memory/memory_store.hpp"
+#include "storage/maintenance/shard_set.hpp"
+#include "storage/tables/format.hpp"
+#include "storage/tables/restore_marks.hpp"
+#include "testkit/checked_settings.hpp"
+#include "testkit/disk/temporary_directory.hpp"
+#include "testkit/local_shards.hpp"
+#include "testkit/service_requests.hpp"
+#include "testkit/sim/checks.hpp"
+#include "testkit/sim/sites/node_steps.hpp"
+#include "testkit/sim/tokens.hpp"
+#include "testkit/sim/transport.hpp"
+#include "testkit/simulated_services.hpp"
+
+namespace crema::testing {
+
+using std::chrono::milliseconds;
+
+namespace {
+
+using store_list = std::vector<std::shared_ptr<storage::store>>;
+
+constexpr shard_id test_shards_max = 64;
+
+actors::runtime_settings runtime_settings_for(const system_declaration& system, const node_options& options, const storage::store& data) {
+  actors::runtime_settings settings;
+  settings.system = defaults_of(system);
+  for (const auto& [name, is] : options.settings) {
+    check_setting(system, name, is);
+    settings.system[name] = is;
+  }
+  settings.partitions = storage::is_empty(*data.read()) ? std::uint16_t{2} : storage::partitions_of(data);  // each has actors to start
+  if (!is_time_zone(options.time_zone)) throw failure("Unknown time zone '" + options.time_zone + "'.");
+  settings.time_zone = options.time_zone;
+  settings.local_time = config::local_time_in(options.time_zone);
+  return settings;
+}
+
+system_declaration with_formats(system_declaration system) {
+  system.formats = config::built_in_formats();
+  return system;
+}
+
+// Returns the time of its last record, if it has one.
+std::optional<timestamp> load_backup(const std::string& directory, const system_declaration& system, const store_list& into) try {
+  const storage::node_store_options options;
+  const tests::temporary_directory work;
+  auto files = std::filesystem::path(directory);
+  if (storage::has_backup(files)) {
+    storage::directory_store objects(std::exchange(files, work.path / "data"), 0);
+    const auto history = storage::find_backup(objects);
+    if (!history) throw std::runtime_error("it has no base backup");
+    storage::download_backup(objects, *history, files, {options, {}, work.path / "objects"});
+  }
+  const storage::shard_set shards(files);
+  std::vector<std::unique_ptr<storage::store>> from;
+  while (from.size() < shards.directories().size()) from.push_back(shards.open_source(from.size(), options));
+  storage::data_source source(from);
+  source.cut = storage::choose_cut(source, system);
+  const auto report = storage::restore(source, storage::data_target(into), system, 1, {}, [](const std::string&, std::uint64_t) {});
+  for (const auto& shard : into) {
+    const auto tx = shard->write();
+    storage::erase_restore_mark(*tx);
+    tx->commit();
+  }
+  return report.records > 0 ? std::optional(report.last_time) : std::nullopt;
+} catch (const std::runtime_error& e) { throw failure("The backup " + directory + " cannot be opened: " + e.what()); }
+
+http_request json_request(std::string_view method, std::string_view target, std::string_view body) {
+  http_request whole{std::string(method), std::string(target), {}, std::string(body)};
+  if (!body.empty()) whole.headers.push_back({"Content-Type", "application/json"});
+  return whole;
+}
+
+}  // namespace
+
+std::string token(const std::vector<std::string>& roles, const std::vector<std::pair<std::string, std::string>>& claims) {
+  return sim::token_for(roles, claims);
+}
+
+// One version of the system. The next one takes over its stores, its clock, its notifications and its services.
+class test_node::running : public local_shards {
+ public:
+  running(const system_declaration& system, const node_options& options, store_list data)
+      : local_shards(with_formats(system), runtime_settings_for(system, options, *data.front()), static_cast<shard_id>(data.size())),
+        stores(std::move(data)),
+        secrets(options.secrets) {
+    for (const auto& [name, all] : secrets) check_secrets(service_named(system, name), all);
+  }
+  ~running() {
+    halt();  // before the services go
+    if (!embedding || embedding->node != this) return;
+    embedding->node = nullptr;
+    while (embedding->client->run_due()) {}
+  }
+  running(const running&) = delete;
+  running& operator=(const running&) = delete;
+
+  /// Runs the node, and lets time pass if that is not enough. Returns whether `done` came true within a virtual minute.
+  template <class Done>
+  bool run_until(Done done) {
+    run_with_services();
+    for (int waited_ms = 0; !done() && waited_ms < 60'000; waited_ms += 5) {
+      pass_time(milliseconds(5));
+      run_with_services();
+    }
+    for (const auto& n : *this)
+      if (!n.failed_with.empty()) throw failure("The node cannot continue: " + n.failed_with);
+    return done();
+  }
+  void run_with_services() {
+    do run_until_idle();
+    while (services->respond() || (feed_ && feed_->run_due()) || (embedding && embedding->client->run_due()));
+  }
+  void halt() {
+    if (embedding && embedding->node == this) embedding->client->disconnect();
+    feed_.reset();
+    feed_sources_.clear();
+    stop();
+  }
+  void connect_client() {
+    embedding->node = this;
+    embedding->client->connect({facade(), [this]() -> auto& { return event_feed();
+  }
+  , nullptr});
+}  // namespace crema::testing
+void start_and_recover() {
+  services->serve(clock(), secrets);
+  for (auto& n : *this) n.transport = services;
+  start(stores, 1);
+  load_shard_map();
+  if (embedding) connect_client();
+  if (!run_until([this] { return std::ranges::all_of(*this, [](virtual_node& n) { return n.node().ready(); }); }))
+    throw failure("The node does not become ready.");
+}
+
+result<std::uint64_t> ask(std::optional<std::uint64_t> id, const value& command, call_site where) {
+  const auto* const receiver = system().receiver_of(command.type());
+  if (receiver == nullptr) throw failure("no context of " + system().name + " handles " + std::string(command.type().name), where);
+  command_request request;
+  request.context = receiver->index;
+  request.id = id;
+  request.command = command;
+  const auto answer = std::make_shared<std::optional<command_response>>();
+  facade().ask(std::move(request), [answer](command_response a) { *answer = std::move(a); });
+  if (!run_until([&] { return answer->has_value(); })) throw failure(to_string(command) + " got no answer", where);
+  if ((*answer)->refused) return *(*answer)->refused;
+  return (*answer)->resource.id;
+}
+
+void switch_context(std::string_view name, bool to_running, call_site where) {
+  for (auto& n : *this) {
+    const auto answer = std::make_shared<std::optional<std::string>>();
+    n.node().switch_context(name, to_running, [answer](std::optional<rejection> why) { *answer = why ? why->detail : ""; });
+    if (!run_until([&] { return answer->has_value(); })) throw failure(std::string(name) + " does not answer", where);
+    if (!(*answer)->empty()) throw failure(**answer, where);
+  }
+}
+
+http_response send(const http_request& whole, const http::server_settings& server, call_site where) {
+  if (count() > 1) level();
+  sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
+  const auto x = through.send(bytes_of(whole));
+  if (!run_until([&] { return x->answer.has_value(); })) throw failure(whole.method + " " + whole.target + " got no answer", where);
+  return plain(*x->answer);
+}
+
+std::uint64_t requests = 0;
+const store_list stores;
+const std::map<std::string, service_secrets> secrets;
+std::shared_ptr<simulated_services> services = std::make_shared<simulated_services>();
+
+// The client outlives restarts, and may outlive the test node.
+struct client_side {
+  running* node = nullptr;
+  std::shared_ptr<node_client> client;
+};
+std::shared_ptr<client_side> embedding;
+
+private:
+feed::event_feed& event_feed() {
+  if (feed_) return *feed_;
+  feed::system_source source{&facade(), {}};
+  for (auto& n : *this) {
+    const auto lead = [&n] { return actors::stored_feed::leader{{std::shared_ptr<void>(), &n.node()}, 1}; };
+    source.shards.push_back(&feed_sources_.emplace_back(system(), *n.disk(), lead));
+  }
+  feed::feed_settings at_once;
+  at_once.linger_ms = at_once.busy_linger_ms = 0;
+  return feed_.emplace(
+      at_once, std::vector{source}, feed_metrics_, [this] { return clock().steady_ms(); }, false);
+}
+
+telemetry::metrics feed_metrics_;
+std::deque<actors::stored_feed> feed_sources_;
+std::optional<feed::event_feed> feed_;
+}
+;
+
+test_node::test_node(system_declaration system, const node_options& options) {
+  if (options.shards < 1 || options.shards > test_shards_max)
+    throw failure("A test node has 1 to " + std::to_string(test_shards_max) + " shards, not " + std::to_string(options.shards) + ".");
+  store_list data(options.shards);
+  for (auto& shard : data) shard = storage::make_memory_store();
+  const auto backed_up = options.backup.empty() ? std::nullopt : load_backup(options.backup, system, data);
+  running_ = std::make_unique<running>(system, options, std::move(data));
+  if (const auto start = options.start ? options.start : backed_up) running_->pass_time(milliseconds(start->ms - now().ms));
+  running_->start_and_recover();
+}
+
+test_node::~test_node() = default;
+
+const system_facade& test_node::facade() const { return running_->facade(); }
+
+std::vector<virtual_node*> test_node::shards() const { return running_->all(); }
+
+result<std::uint64_t> test_node::try_create(const any_record& command, call_site where) { return running_->ask({}, command, where); }
+
+result<std::uint64_t> test_node::try_send(std::uint64_t id, const any_record& command, call_site where) {
+  return running_->ask(id, command, where);
+}
+
+std::uint64_t test_node::create(const any_record& command, call_site where) {
+  const auto id = try_create(command, where);
+  if (!id) throw failure(to_string(command) + " was rejected as " + to_string(id.why()), where);
+  return *id;
+}
+
+void test_node::send(std::uint64_t id, const any_record& command, call_site where) {
+  if (const auto done = try_send(id, command, where); !done)
+    throw failure(to_string(command) + " to number " + std::to_string(id) + " was rejected as " + to_string(done.why()), where);
+}
+
+system_client test_node::client() {
+  if (!running_->embedding) {
+    const std::weak_ptr side = running_->embedding = std::make_shared<running::client_side>();
+    const auto node = [side] { return side.expired() ? nullptr : side.lock()->node; };
+    const auto now_us = [node] { return node() != nullptr ? node()->clock().steady_us() : 0; };
+    const auto run_until = [node](const std::function<bool()>& done) {
+      if (node() != nullptr) node()->run_until(done);
+    };
+    running_->embedding->client = std::make_shared<node_client>(std::make_shared<node_link>(now_us, run_until), http::server_settings(), 1);
+    running_->connect_client();
+  }
+  return system_client(running_->embedding->client);
+}
+
+http_response test_node::request(std::string_view method, std::string_view target, std::string_view json_body, call_site where) {
+  return request(json_request(method, target, json_body), where);
+}
+
+http_response test_node::request(const http_request& whole, call_site where) { return running_->send(whole, {}, where); }
+
+http_response test_node::request_with(std::string_view bearer_token, std::string_view method, std::string_view target,
+                                      std::string_view json_body, call_site where) {
+  auto whole = json_request(method, target, json_body);
+  if (!bearer_token.empty()) whole.headers.push_back({"Authorization", "Bearer " + std::string(bearer_token)});
+  http::server_settings server;
+  server.tokens = sim::required_tokens();
+  return running_->send(whole, server, where);
+}
+
+void test_node::answer_calls(std::string_view service, std::function<std::optional<http_response>(const http_request&)> respond) {
+  running_->services->responders[service_named(running_->system(), service).name] = std::move(respond);
+}
+
+std::vector<http_request> test_node::calls_to(std::string_view service) const {
+  return running_->services->received[service_named(running_->system(), service).name];
+}
+
+timestamp test_node::now() const { return running_->clock().wall(); }
+
+// Pauses double, so that retries with a back-off get their turns, and a year takes few steps.
+void test_node::advance(milliseconds duration) {
+  for (milliseconds pause(1); duration.count() > 0;) {
+    const auto timer = std::max(milliseconds(1), sim::until_next_timer(running_->all()).value_or(milliseconds::max()));
+    const auto step = std::min({duration, pause, timer, running_->services->until_next_time_out()});
+    running_->pass_time(step);
+    running_->run_until([] { return true; });
+    duration -= step;
+    pause = step == timer ? milliseconds(1) : pause * 2;
+  }
+}
+
+void test_node::stop_context(std::string_view name, call_site where) { running_->switch_context(name, false, where); }
+
+void test_node::start_context(std::string_view name, call_site where) { running_->switch_context(name, true, where); }
+
+void test_node::crash_and_restart() {
+  running_->halt();
+  running_->start_and_recover();
+}
+
+void test_node::restart_with(system_declaration system, const node_options& options, call_site where) {
+  if (options.start || !options.backup.empty() || (options.shards != 1 && options.shards != running_->count()))
+    throw failure("a restart keeps the clock, the data and its shards; leave out start, backup and shards", where);
+  auto next = std::make_unique<running>(system, options, running_->stores);
+  for (shard_id shard = 0; shard < next->count(); ++shard) {
+    (*next)[shard].clock() = running_->clock();
+    (*next)[shard].sink = (*running_)[shard].sink;
+  }
+  next->services = running_->services;
+  next->embedding = running_->embedding;
+  running_->halt();
+  try {
+    next->start_and_recover();
+  } catch (const std::exception& e) {
+    next.reset();
+    running_->start_and_recover();
+    throw failure(std::string("the node refuses to start: ") + e.what(), where);
+  }
+  running_ = std::move(next);
+}
+
+void test_node::verify(call_site where) const {
+  const system_settings no_settings;
+  const std::vector<sim::asked> no_requests;
+  auto& first = (*running_)[0];
+  sim::final_state end{first.system(), no_settings, running_->facade(), *first.disk(), {}, no_requests, first.sink->delivered};
+  end.shards = shards();
+  for (const auto& shard : running_->stores) std::ranges::move(sim::read_journal(*shard, first.system()), std::back_inserter(end.journal));
+  sim::violations found;
+  for (const auto check : {sim::check_no_dead_letters, sim::check_books, sim::check_verify}) check(end, found);
+  if (running_->count() == 1) sim::check_reported_books(end, found);  // shards exchange amounts only when time passes
+  std::string all;
+  for (const auto& sentence : found.all()) all.append("\n  ").append(sentence);
+  if (!all.empty()) throw failure("the node's data is inconsistent:" + all, where);
+}
+
+}  // namespace crema::testing

@@ -1,0 +1,140 @@
+#include "testkit/virtual_node.hpp"
+
+#include <caf/scheduler/test_coordinator.hpp>
+
+#include "actors/supervision/services.hpp"
+#include "storage/kv/faulty/faulty_store.hpp"
+
+namespace crema::testing {
+
+void recording_sink::deliver(outgoing_notification n, std::function<void(delivery_report)> done) {
+  ++tries[n.id];
+  if (hangs && hangs(n)) {
+    ++hanging;
+    return;
+  }
+  auto report = answers ? answers(n) : delivery_report{failures_left > 0 ? verdict::retry : verdict::succeeded, "not now"};
+  if (failures_left > 0) --failures_left;
+  if (report.is == verdict::succeeded) delivered.push_back({n.id, n.to, n.text, n.trace, n});
+  done(std::move(report));
+}
+
+void virtual_node::start() {
+  failed_with.clear();
+  metrics_ = std::make_unique<telemetry::metrics>();
+  traces_ = std::make_unique<telemetry::trace_ring>(trace_settings);
+  actors::node_dependencies parts;
+  parts.system = system_.get();
+  parts.store = disk_.get();
+  parts.time = &clock_;
+  parts.metrics = metrics_.get();
+  parts.traces = traces_.get();
+  parts.sink = sink;
+  parts.transport = transport;
+  if (confirm_leadership) parts.confirm_leadership = [confirm = confirm_leadership](const storage::waker&) { return confirm(), true; };
+  parts.send_to_shard = send_to_shard;
+  parts.shard_map = shard_map;
+  parts.on_failure = [this](const std::string& why) { failed_with = why; };
+  start_with(std::move(parts));
+}
+
+void virtual_node::start_on(std::shared_ptr<storage::store> disk, actors::node_dependencies parts, actors::runtime_settings settings) {
+  disk_ = std::move(disk);
+  settings_ = std::move(settings);
+  parts.store = disk_.get();
+  start_with(std::move(parts));
+}
+
+void virtual_node::stop() {
+  if (!node_) return;
+  count_cross_shard_asks(earlier_asks_);
+  node_->stop();
+  node_.reset();
+}
+
+void virtual_node::crash() {
+  stop();
+  start();
+}
+
+void virtual_node::die() {
+  stop();
+  faulty_disk_.reset();
+  disk_.reset();
+}
+
+void virtual_node::replace_store(std::shared_ptr<storage::store> disk) {
+  stop();
+  disk_ = std::move(disk);
+}
+
+void virtual_node::crash_and_replace_store(std::shared_ptr<storage::store> disk) {
+  replace_store(std::move(disk));
+  start();
+}
+
+void virtual_node::run_actors() { coordinator().run(); }
+
+bool virtual_node::commit() { return node_->shared().journal.pump(); }
+
+void virtual_node::run_until_idle() {
+  do run_actors();
+  while (commit());
+}
+
+bool virtual_node::step() { return coordinator().try_run_once() || commit(); }
+
+void virtual_node::pass_time(std::chrono::milliseconds d) {
+  clock_.advance(d);
+  if (node_) coordinator().advance_time(d);
+}
+
+void virtual_node::advance_without_disk(std::chrono::milliseconds d) {
+  for (auto left = d; left.count() > 0; left -= std::chrono::milliseconds(1)) {
+    pass_time(std::chrono::milliseconds(1));
+    run_actors();
+  }
+}
+
+void virtual_node::advance(std::chrono::milliseconds d) {
+  for (auto left = d; left.count() > 0; left -= std::chrono::milliseconds(1)) {
+    pass_time(std::chrono::milliseconds(1));
+    run_until_idle();
+  }
+}
+
+void virtual_node::add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const {
+  for (const auto& [between, asks] : earlier_asks_) to[between] += asks;
+  count_cross_shard_asks(to);
+}
+
+caf::scheduler::test_coordinator& virtual_node::coordinator() {
+  return dynamic_cast<caf::scheduler::test_coordinator&>(node_->actor_system().scheduler());
+}
+
+void virtual_node::count_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const {
+  if (!node_ || settings_.place.shards == 1 || !has_started_) return;
+  for (const auto& asker : system_->contexts)
+    for (const auto& partner : system_->contexts)
+      if (const auto asks = node_->shared().contexts[asker.index].asks_to_other_shards[partner.index].load(); asks > 0)
+        to[asker.name + " -> " + partner.name] += asks;
+}
+
+void virtual_node::start_with(actors::node_dependencies parts) {
+  parts.manual_scheduler = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
+  if (settings_.faults_enabled) wrap_store_with_faults(parts);
+  has_started_ = false;
+  node_ = std::make_unique<actors::node>(parts, settings_);
+  node_->start();
+  has_started_ = true;
+}
+
+void virtual_node::wrap_store_with_faults(actors::node_dependencies& parts) {
+  const auto plan = std::make_shared<storage::fault_plan>(1, [this](std::chrono::milliseconds d) { clock_.advance(d); });
+  faulty_disk_ = storage::make_faulty_store(disk_, plan);
+  parts.store = faulty_disk_.get();
+  parts.install_commit_hook = [plan](storage::commit_fault_hook ask) { plan->advise(std::move(ask)); };
+  parts.kill_process = [this] { ++killed; };
+}
+
+}  // namespace crema::testing

@@ -1,0 +1,121 @@
+#include "tests/actors/stepped_shards.hpp"
+
+#include "actors/supervision/services.hpp"
+#include "tests/support/forget_offline.hpp"
+
+namespace crema::testing {
+
+stepped_shards::stepped_shards(system_declaration system, actors::runtime_settings settings, shard_id shards,
+                               std::shared_ptr<service_transport> transport)
+    : system_(std::move(system)), settings_(std::move(settings)), transport_(std::move(transport)) {
+  settings_.partitions = 2;
+  start(empty_stores(shards), {});
+  run_until_idle();
+}
+
+bool stepped_shards::step() {
+  for (auto& n : nodes_)
+    if (n->step()) return true;
+  if (message_route_.empty()) return false;
+  const auto next = std::move(message_route_.front());
+  message_route_.pop_front();
+  next();
+  return true;
+}
+
+void stepped_shards::run_until_idle() {
+  while (step()) {}
+}
+
+void stepped_shards::wait(std::chrono::milliseconds time, std::chrono::milliseconds at_a_time) {
+  for (run_until_idle(); time.count() > 0; time -= at_a_time) {
+    for (auto& n : nodes_) n->pass_time(at_a_time);
+    run_until_idle();
+  }
+}
+
+void stepped_shards::crash(std::chrono::milliseconds time) {
+  message_route_.clear();
+  for (auto& n : nodes_) {
+    n->stop();
+    n->clock().advance(time);
+    n->start();
+  }
+}
+
+storage::restore_report stepped_shards::restore(shard_id shards, const storage::restore_target& upto,
+                                                const std::vector<std::string>& forget) {
+  // As in a backup, so that no shard has records after the cut.
+  std::uint64_t end = 0;
+  for (auto& n : nodes_) {
+    n->crash();
+    end = std::max(end, n->shared().journal.durable());
+  }
+  for (auto& n : nodes_) {
+    n->node().skip_to(end);
+    n->commit();
+  }
+  const auto time = now();
+  message_route_.clear();
+  nodes_.clear();
+  auto to = empty_stores(shards);
+  const auto report = storage::restore(storage::data_source(stores_), storage::data_target(to), system_, ++restores_, upto, quiet, time);
+  if (const auto erasures = storage::erasures_to_restore(storage::data_source(stores_), erasure_list, shards, "secret"); !erasures.empty())
+    storage::restore_erasures(storage::data_target(to), system_, erasures, time);
+  if (!forget.empty()) testing::forget_offline(storage::data_target(to), system_, forget);
+  start(std::move(to), time);
+  verify();
+  return report;
+}
+
+void stepped_shards::verify() {
+  for (const auto& s : stores_) CHECK(storage::verify(*s, system_, quiet).faults == std::vector<std::string>{});
+  if (size() > 1) CHECK(storage::verify_across_shards(storage::data_source(stores_), system_, quiet).faults == std::vector<std::string>{});
+}
+
+std::uint64_t stepped_shards::rows_in(storage::table t) {
+  std::uint64_t rows = 0;
+  for (auto& n : nodes_) rows += n->rows_in(t);
+  return rows;
+}
+
+void stepped_shards::check_at_rest() {
+  verify();
+  CHECK(rows_in(storage::table::outbox) + rows_in(storage::table::timers) == 0);
+  for (auto& n : nodes_)
+    for (const auto& c : n->shared().contexts) CHECK(c.all_waiting() == 0);
+}
+
+stepped_node& stepped_shards::owning_shard(std::string_view context, std::uint64_t id) {
+  return *nodes_[shard_map_->of(system_.context_named(context).index, id)];
+}
+
+stepped_shards::stores stepped_shards::empty_stores(shard_id shards) {
+  stores all(shards);
+  for (auto& s : all) s = storage::make_memory_store();
+  return all;
+}
+
+void stepped_shards::start(stores data, timestamp time) {
+  stores_ = std::move(data);
+  const auto shards = static_cast<shard_id>(stores_.size());
+  shard_map_ = std::make_unique<storage::shard_map>([this](shard_id s) -> const storage::store& { return *stores_[s]; }, shards, system_);
+  for (shard_id s = 0; s < shards; ++s) {
+    settings_.place = {s, shards};
+    const std::shared_ptr<storage::store> disk(stores_[s].get(), [](storage::store*) {});
+    auto& n = *nodes_.emplace_back(std::make_unique<stepped_node>(system_, settings_, disk));
+    n.stop();
+    if (time.ms != 0) n.clock().advance(std::chrono::milliseconds(time.ms - n.clock().wall().ms));
+    n.transport = transport_;
+    n.shard_map = shard_map_.get();
+    n.send_to_shard = [this](const actors::message_batch& b) {
+      if (intercepts && intercepts(b)) return;
+      message_route_.emplace_back([this, b] {
+        nodes_[b.to]->node().receive_batch(b, [this](const actors::batch_receipt& r) { nodes_[r.from]->node().receive_receipt(r); });
+      });
+    };
+    n.start();
+  }
+}
+
+}  // namespace crema::testing
