@@ -20,11 +20,14 @@ if [[ " $*" == *" --payments"* ]]; then
   set -- "${other_arguments[@]}"
 fi
 
+stand_in=$source_dir/tools/crema-until-built.sh
+is_built() { [[ -x $source_dir/build/release/$program ]] && ! cmp -s "$stand_in" "$source_dir/build/release/$program"; }
+
 # Works before the first build, too.
 say_help() {
   sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}"
   echo
-  [[ -x $source_dir/build/release/$program ]] && exec "$source_dir/build/release/$program" serve --help
+  is_built && exec "$source_dir/build/release/$program" serve --help
   echo "The first start installs packages and builds, which takes some minutes. After it, this help lists all arguments."
   exit
 }
@@ -68,22 +71,32 @@ done
 # Before the build, which may take minutes.
 "$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
 "$source_dir/tools/install-deps.sh"
-[[ -x $source_dir/build/release/$program ]] || echo "Building $program. The first build takes 5 to 10 minutes on two cores." >&2
-"$source_dir/tools/build.sh" release "$program"
-
 default_config=$source_dir/config/$system.json
 [[ $program == cafe ]] && default_config=$source_dir/examples/cafe/config/cafe.json
 [[ -z $config && -z ${CREMA_CONFIG:-} && -f $default_config ]] && arguments+=(--config "$default_config")
 
 [[ $system == --all && -z $config && -z ${CREMA_CONFIG:-} ]] && export CREMA_DATA__DIRECTORY=${CREMA_DATA__DIRECTORY:-./data/all}
 
-"$source_dir/tools/may-enable-faults.sh" "$source_dir/build/release/$program" "${arguments[@]}" && arguments+=(--set faults.enabled=true)
+# The first start builds only what the cafeteria needs, and the rest of crema while it serves. Other systems, and settings of the modules
+# that crema-cafeteria lacks, wait for the complete program.
+binary=$source_dir/build/release/$program
+if ! is_built; then
+  echo "Building $program. The first build takes 7 to 10 minutes on two cores." >&2
+  if [[ $system == cafeteria ]]; then
+    "$source_dir/tools/build.sh" release crema-cafeteria
+    [[ -e $binary ]] || { cp "$stand_in" "$binary" && touch -d @1 "$binary"; }  # so old that ninja replaces it
+    ! "$binary-cafeteria" config explain "${arguments[@]}" >/dev/null 2>&1 || binary+=-cafeteria
+  fi
+fi
+[[ $binary == *-cafeteria ]] || "$source_dir/tools/build.sh" release "$program"
+
+"$source_dir/tools/may-enable-faults.sh" "$binary" "${arguments[@]}" && arguments+=(--set faults.enabled=true)
 
 # A node that listens on every address is reached by the local one.
 url=http://${listen/#0.0.0.0:/127.0.0.1:}
 
 if [[ -n $provider ]]; then
-  prepare_payments "$provider" "" "$url" "$source_dir/build/release/$program" "${arguments[@]}"
+  prepare_payments "$provider" "" "$url" "$binary" "${arguments[@]}"
   arguments+=("${payment_settings[@]}")
 fi
 
@@ -112,15 +125,27 @@ print_first_commands() {
   echo
 }
 
+# Ctrl-C stops this build, too. The next command that needs the complete program continues it.
+build_the_rest() {
+  local log=$source_dir/build/release-background.log
+  echo "The other systems, the drills and the modules are being built in the background."
+  if nice -n 19 "$source_dir/tools/build.sh" release crema >"$log" 2>&1; then
+    echo "The background build is complete."
+  elif ! grep -q 'interrupted by user' "$log"; then
+    echo "The background build has failed. See $log" >&2
+  fi
+}
+
 # The node replaces this process (exec), so a detached process waits for its readiness.
 node=$$
 ( (
   while kill -0 "$node" 2>/dev/null; do
     if curl -fs -o /dev/null --max-time 1 "$url/actuator/health/readiness"; then
       print_first_commands
+      [[ $binary != *-cafeteria ]] || build_the_rest
       exit
     fi
     sleep 0.2
   done
 ) & )
-exec "$source_dir/build/release/$program" serve "${arguments[@]}"
+exec "$binary" serve "${arguments[@]}"

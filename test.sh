@@ -47,13 +47,13 @@ test_and_exit() {
 if [[ -n $soak ]]; then skipped_label=none && unset CREMA_SKIP_NIGHTLY; else skipped_label=nightly && export CREMA_SKIP_NIGHTLY=yes; fi
 
 if [[ -z $all$soak ]]; then
-  say "Step 1 of 3: building. On two cores, the first run takes about 10 minutes after ./run.sh, or 20 without it."
+  say "Step 1 of 3: building. On two cores, the first run takes about 9 minutes after ./run.sh, or 16 without it."
   "$source_dir/tools/install-deps.sh" test
   "$source_dir/tools/build.sh" release default_tests
   test_and_exit "$build/release" -L default
 fi
 
-say "Step 1 of 3: building. On two cores, the first run of --all takes about an hour, and --soak several hours."
+say "Step 1 of 3: building. On two cores, the first run of --all takes more than an hour, and --soak several hours."
 if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_dir/tools/install-deps.sh" all; fi
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
 installing=$!

@@ -8,6 +8,9 @@ preset=$1
 shift
 
 mkdir -p "$source_dir/build"
+# ./run.sh may still build in the background, and two runs of ninja would overwrite each other's files.
+exec {lock}>"$source_dir/build/$preset.lock"
+flock --nonblock "$lock" || "$source_dir/tools/with-progress.sh" "Waiting for another build of this checkout" flock "$lock"
 # A build directory cannot be moved. ccache makes the rebuild fast.
 cache="$source_dir/build/$preset/CMakeCache.txt"
 if [[ -f $cache && ! $(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$cache") -ef $source_dir ]]; then

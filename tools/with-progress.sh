@@ -2,7 +2,8 @@
 # Runs a long command, and reports progress on stderr every 20 seconds. Shows the command's output only if it fails, and exits with its exit
 # code.
 #   tools/with-progress.sh "Building crema" ninja crema
-# The progress is the command's last line of output. Lines like ninja's "[12/60] …" also give an estimate of the remaining time.
+# The progress is the command's last line of output. A line like ninja's "[12/60] …" counts steps. They take from a moment to minutes, so
+# they give no estimate of the remaining time.
 set -uo pipefail
 
 what=$1
@@ -14,13 +15,10 @@ trap 'rm -f "$log"' EXIT
 duration() { if (($1 < 60)); then echo "$1 s"; else echo "$(($1 / 60)) min $(($1 % 60)) s"; fi; }
 
 how_far() {
-  local line finished all
+  local line
   line=$(tail -c 2000 "$log" | tr '\r' '\n' | grep -v '^ *$' | tail -n 1 | cut -c -100)
   if [[ $line =~ ^\[([0-9]+)/([0-9]+)\] ]]; then
-    finished=${BASH_REMATCH[1]} all=${BASH_REMATCH[2]}
-    printf '%s of %s steps' "$finished" "$all"
-    # The first steps are too few for an estimate.
-    ((finished * 5 < all)) || printf ', about %s left' "$(duration $((SECONDS * (all - finished) / finished)))"
+    printf '%s of %s steps' "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}"
   else
     printf '%s' "$line"
   fi

@@ -1,5 +1,6 @@
 """The scripts that run between a clone and the first order, tested against fake distributions."""
 
+import fcntl
 import os
 import shutil
 import subprocess
@@ -66,9 +67,9 @@ def test_who_has_one_of_two_gets_no_other(machine):
 
 
 def test_the_default_tests_install_no_server_or_browser(machine):
-    distribution(machine, ["python3-pytest", "nginx", "postgresql", "chromium"])
+    distribution(machine, ["python3-pytest", "nginx", "postgresql", "chromium-headless-shell"])
     assert machine.run("install-deps.sh", "test").returncode == 0
-    assert {"python3-pytest", "nginx", "postgresql", "chromium"} & set(installed(machine)) == {"python3-pytest"}
+    assert {"python3-pytest", "nginx", "postgresql", "chromium-headless-shell"} & set(installed(machine)) == {"python3-pytest"}
 
 
 @pytest.mark.parametrize("apt_exit_code", [0, 1])
@@ -110,7 +111,7 @@ def test_what_takes_long_says_how_far_it_is():
                           stdin=subprocess.PIPE, stderr=subprocess.PIPE, env={**os.environ, "CREMA_PROGRESS_S": "0.1"}) as process:
         said = next(line for line in process.stderr if "steps" in line)
         process.stdin.close()
-    assert said.startswith("Building: ") and "5 of 10 steps, about " in said
+    assert said.startswith("Building: ") and said.endswith(" 5 of 10 steps\n")
     assert process.returncode != 0  # the exit code of `read` at EOF
 
 
@@ -143,6 +144,20 @@ def test_a_checkout_that_was_moved_is_built_anew(machine, tmp_path):
 
     assert not build(tmp_path / "where it was")
     assert build(moved)
+
+
+def test_a_build_waits_for_another_one_of_its_checkout(machine, tmp_path):
+    shutil.copytree(TOOLS, tmp_path / "tools")
+    (tmp_path / "build").mkdir()
+    machine.has("cmake", f"touch {tmp_path}/configured")
+    machine.has("ninja", "echo 'ninja: no work to do'")
+    with open(tmp_path / "build/release.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        build = subprocess.Popen([tmp_path / "tools/build.sh", "release"], text=True, stderr=subprocess.PIPE,
+                                 env={**os.environ, "PATH": f"{machine.directory}:/usr/bin:/bin", "CREMA_PROGRESS_S": "0.1"})
+        assert build.stderr.readline().startswith("Waiting for another build") and not (tmp_path / "configured").exists()
+    build.communicate(timeout=60)
+    assert build.returncode == 0 and (tmp_path / "configured").exists()
 
 
 @pytest.mark.parametrize("boost, is_unpacked", [("libboost-url-dev", False), ("libboost-url1.81-dev", True)])

@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Stands at build/release/crema from the first ./run.sh until the linker replaces it with the complete program.
+# A command for a running node is answered at once by crema-cafeteria. Any other command completes the build first.
+here=$(dirname -- "$(readlink -f -- "$0")")
+{  # bash reads this block before the file is replaced
+  command=()
+  for word in "${@:1:2}"; do [[ $word == -* ]] || command+=("$word"); done
+  [[ $("$here/crema-cafeteria" "${command[@]}" --help 2>&1) != *--url* ]] || exec "$here/crema-cafeteria" "$@"
+  echo "This command needs the complete program. The rest of its build takes up to 3 minutes on two cores." >&2
+  "$here/../../tools/build.sh" release crema >&2 && exec "$here/crema" "$@"
+  exit 1
+}
