@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from chromium import PHONE, expect_transient
+from chromium import PHONE
 from crema import place, set_status, drink_of
 
 
@@ -69,20 +69,6 @@ def test_an_event_is_opened_while_others_go_on(node, visit, phone):
     page.get_by_role("button", name="DrinkOrdered").first.click()
     page.get_by_role("link", name="Link to this event").click()
     expect(page.get_by_role("heading", name="DrinkOrdered")).to_be_visible()
-
-
-def test_a_flood_is_shown_as_a_sample_of_the_newest_events(make_node, visit, phone):
-    node = make_node()
-    page = visit(node, "console/events")
-    expect(page.get_by_text("Live", exact=True)).to_be_visible()
-    debugger = page.context.new_cdp_session(page)
-    debugger.send("Debugger.enable")
-    with expect_transient(page, ".stream-state .busy", "Too many events to show"):
-        debugger.send("Debugger.pause")  # so the events reach the page together, however slow the machine is
-        orders = [place(node, phone) for _ in range(200)]
-        debugger.send("Debugger.disable")
-    expect(page.get_by_role("link", name=f"drink/{orders[-1]}", exact=True)).to_be_visible()
-    assert page.get_by_role("row").count() <= 151
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

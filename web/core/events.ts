@@ -44,7 +44,7 @@ type Message =
   | { readonly joined: true };
 
 /** Parses all lines, or only the newest if there are too many. */
-function readLines(lines: readonly string[]): Batch {
+export function readLines(lines: readonly string[]): Batch {
   const events = lines.slice(-READ_AT_MOST).map(line => JSON.parse(line) as NodeEvent);
   return { events, skipped: lines.length - events.length };
 }
