@@ -39,7 +39,7 @@ all_packages=(
   siege httpie wrk haproxy nginx sslscan nmap procps openssl iproute2 iptables
   clang 'libclang-rt-dev|libclang-rt-14-dev' clang-tidy clang-format
   python3-venv
-  chromium fonts-noto-cjk
+  chromium-headless-shell fonts-noto-cjk
   podman podman-compose runc mmdebstrap containernetworking-plugins golang-github-containernetworking-plugin-dnsname
   postgresql
 )

@@ -16,7 +16,7 @@ jobs:
     env:
       CCACHE_DIR: ${{ github.workspace }}/.ccache
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git chromium
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git chromium-headless-shell
       - uses: actions/checkout@v4
       - uses: actions/cache@v4
         with:

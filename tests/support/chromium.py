@@ -22,9 +22,10 @@ expect.set_options(timeout=WAIT_MS)
 @contextlib.contextmanager
 def chromium():
     """A headless browser, closed on exit."""
+    program = shutil.which("chromium-headless-shell") or shutil.which("chromium")  # the shell has no browser UI, and needs less processor time
     with sync_playwright() as playwright:
         # The error page would reload the URL after a second, and interrupt a test's own navigation.
-        browser = playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--disable-auto-reload"])
+        browser = playwright.chromium.launch(executable_path=program, args=["--disable-auto-reload"])
         yield browser
         browser.close()
 

@@ -1,6 +1,7 @@
 """Installs the build of CREMA_BIN as a user would, in an environment without a working Node.js or Rust."""
 
 import os
+import shutil
 import subprocess
 
 from crema import BINARY
@@ -28,4 +29,7 @@ def install(prefix):
     first = prefix.with_name("first prefix")
     subprocess.run(["cmake", "--install", BINARY.parent, "--prefix", first], stdout=subprocess.DEVNULL, check=True, timeout=120)
     first.rename(prefix)
-    return without(NOT_NEEDED, prefix / "bin")
+    environment = without(NOT_NEEDED, prefix / "bin")
+    if shutil.which("ccache"):  # paths below the run's temporary directory are the same in every run
+        environment.update(CMAKE_CXX_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=str(prefix.parents[1]), CCACHE_NOHASHDIR="1")
+    return environment

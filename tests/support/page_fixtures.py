@@ -1,4 +1,4 @@
-"""Fixtures for browser tests against a real node. Each test's final screenshots are in build/screenshots."""
+"""Fixtures for browser tests against a real node. The final screenshots of a failed test are in build/screenshots."""
 
 import pytest
 from chromium import DESK, TOOLS, WAIT_MS, chromium
@@ -28,6 +28,7 @@ def visit(browser, request):
     """visit(node, "console/books") opens a page as a new user; visit(…, beside=page) opens another tab of the same user.
     With steers_clock=True, the test may stop and advance the page's time by `page.clock`."""
     contexts, said = [], []
+    failed_before = request.session.testsfailed
 
     def open_page(node, path="", language="en-GB", colours="light", size=DESK, beside=None, steers_clock=False, **options):
         if beside is None:
@@ -47,7 +48,8 @@ def visit(browser, request):
     pictures.mkdir(parents=True, exist_ok=True)
     for i, page in enumerate(page for context in contexts for page in context.pages):
         try:
-            page.screenshot(path=pictures / f"{request.node.name.replace('/', '-')}-{i}.png")
+            if said or request.session.testsfailed > failed_before:
+                page.screenshot(path=pictures / f"{request.node.name.replace('/', '-')}-{i}.png")
         except Exception as error:  # a page that is navigating has none, and it only serves a diagnosis
             print("no screenshot:", error)
         page.close()  # closing a context with open pages has hung, with Chromium 156
