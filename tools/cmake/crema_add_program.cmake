@@ -25,7 +25,7 @@ function(crema_link_node name)
     message(FATAL_ERROR "Usage: crema_link_node(${name} [MODULES <module>...] [PAGES <directory>...])")
   endif()
   target_link_libraries(${name} PRIVATE Crema::serve)
-  target_link_options(${name} PRIVATE LINKER:-z,relro,-z,now LINKER:--gc-sections)  # the Rust code of all modules is one object
+  target_link_options(${name} PRIVATE LINKER:-z,relro,-z,now LINKER:--gc-sections)  # each Rust library is one object
   _crema_link_modules(${name} ${arg_MODULES})
   get_property(kit GLOBAL PROPERTY crema_page_kit)  # not set with CREMA_WEB=OFF
   if(arg_PAGES AND kit)
