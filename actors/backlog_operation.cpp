@@ -51,7 +51,6 @@ std::optional<rejection> backlog_operation::obstacle_of(const storage::stored_me
                                  shared_.system.contexts[m.to.context].name);
     return failures_of(shared_, m.ref).tries > 0 ? std::nullopt : std::optional(not_backing_off());
   }
-  if (m.compensating) return rejection::conflict("It is part of an undo, which must complete.");
   if (m.sweep_cursor) return rejection::conflict("It is a sweep. Only the commands that it sends can be dropped.");
   if (const auto shard = storage::destination_shard(m.ref.where))
     return rejection::conflict("It is on its way to shard " + std::to_string(*shard) + ", which may already have it.");

@@ -211,6 +211,7 @@ void node::start() {
   shared_->references =
       std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
   shared_->dispatcher.count_stored();
+  shared_->transactions.recover();
   journal_->add_listener([&s = *shared_](const committed_batch_ptr& b) {
     s.dispatcher.count_consumed(*b);
     if (s.requests.queued > 0) send_to(s.directory.admission.get(), requests_answered{});
@@ -230,9 +231,7 @@ void node::start() {
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_, [this] { return duties(); }));
   started_ = true;
   telemetry::log(telemetry::level::info, "the node recovered",
-                 {{"system", given_.system->name},
-                  {"next_offset", std::to_string(journal_->durable())},
-                  {"pending_undos", std::to_string(shared_->dispatcher.compensations())}});
+                 {{"system", given_.system->name}, {"next_offset", std::to_string(journal_->durable())}});
 }
 
 void node::stop() {
@@ -256,6 +255,7 @@ void node::stop() {
   await_all_actors(*actors_);
   shared_->directory.clear();            // actors may have registered while terminating; no handle may outlive the actor system
   shared_->references->take_requests();  // they have handles, too
+  shared_->transactions.clear();
   actors_.reset();
   journal_->drop_queue();
   if (given_.install_commit_hook) given_.install_commit_hook({});
@@ -265,11 +265,10 @@ bool node::runs() const noexcept { return started_ && !stopped_ && !journal_->fa
 
 bool node::ready() const noexcept {
   if (!runs() || !given_.store->has_capacity()) return false;
-  if (shared_->undos.stuck() > 0) return false;  // part of a rejected request is still in effect
   if (recovered_) return true;
   for (const auto& c : system().contexts) {
     const auto& status = shared_->contexts[c.index];
-    if (!status.stopped && (!status.running || status.lanes_closed > 0 || shared_->undos.any_in(c.index))) return false;
+    if (!status.stopped && (!status.running || status.lanes_closed > 0)) return false;
   }
   recovered_ = true;
   return true;
@@ -304,7 +303,8 @@ void node::ask(command_request r, response_handler on_answer) {
       for (const auto& also : others) also(a);
     };
     // Looked up only now that no other request with this key is under way.
-    if (auto before = stored_response(key)) return on_answer(std::move(*before));
+    if (auto before = stored_response(key))
+      return shared_->transactions.answer_after_verdict(before->sequence, r.time_limit, std::move(before->response), std::move(on_answer));
   }
   if (auto why = overload()) return on_answer({std::move(*why), {}, false});
   if (const auto names = shared_->directory.names_being_erased.get(); names && has_personal_text(r.command, *names))
@@ -345,7 +345,8 @@ response_handler node::after_copying(response_handler on_answer, milliseconds ti
       for (const auto shard : found.missing)
         telemetry::log(telemetry::level::warn, "a shard has not confirmed a change of reference data; it is sent again until it does",
                        {{"shard", std::to_string(shard)}});
-      answer->pending_shards = found.missing;
+      for (const auto shard : found.missing)
+        if (std::ranges::count(answer->pending_shards, shard) == 0) answer->pending_shards.push_back(shard);
       pending->answer({});
     };
     if (const auto running = answers_.enter())
@@ -418,19 +419,20 @@ void node::store_fact(command_request request, response_handler on_answer) {
 }
 
 // An unreadable stored response is not treated as absent: the request may have been executed.
-std::optional<command_response> node::stored_response(const idempotency_key& key) const try {
+std::optional<node::stored_answer> node::stored_response(const idempotency_key& key) const try {
   const auto now = given_.store->read();
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
-  if (shared_->ages.has_expired(entry.at, storage::decode_row_header(entry.row_bytes).sequence)) return std::nullopt;
+  const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;
+  if (shared_->ages.has_expired(entry.at, sequence)) return std::nullopt;
   const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;  // null: it was removed
-  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_used_otherwise(), {}, false};
-  return command_response{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
+  if (entry.fingerprint != key.fingerprint || state == nullptr) return stored_answer{{key_used_otherwise(), {}, false}};
+  return stored_answer{{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true}, sequence};
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "cannot read the stored response of an idempotency key", {{"error", e.what()}});
-  return command_response{
-      rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
+  return stored_answer{
+      {rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false}};
 }
 
 std::optional<rejection> node::overload() const {
@@ -550,7 +552,7 @@ json node::causal_tree(std::uint16_t context, std::uint64_t id) const {
 }
 
 json node::holds(std::optional<std::uint16_t> context) const {
-  return queries_.query([&](const auto& now) { return holds_report(*shared_, now, context); });
+  return queries_.query([&](const auto&) { return holds_report(*shared_, context); });
 }
 
 json node::outbox(const backlog_filter& filter) const {
@@ -708,7 +710,7 @@ void node::replay_request(std::uint64_t id, const storage::dead_letter& letter, 
   if (!keys_->enter_alone(key)) return done(not_replayable("a request with its Idempotency-Key is being handled."));
   // Looked up again only now that no other request with this key is under way.
   if (const auto before = stored_response(key)) {
-    for (const auto& also : keys_->leave(key)) also(*before);
+    for (const auto& also : keys_->leave(key)) also(before->response);
     return done(not_replayable(key_answered));
   }
   auto answer_all = [this, key, done](command_response a) {

@@ -1,6 +1,6 @@
 // One node: a system's actors on a store, behind the system facade. Start here to see how the parts come together.
 //
-// start() recovers and returns; ready() turns true when half-finished chains are undone and every context takes requests, except those that
+// start() recovers and returns; ready() turns true when every context takes requests, except those that
 // an operator has stopped. stop() rejects new requests, commits the queue and terminates all actors. Used by app/commands/served_system.cpp
 // and by tests.
 #pragma once
@@ -141,7 +141,11 @@ class node final : public shard_facade {
  private:
   class keys_in_flight;
 
-  std::optional<command_response> stored_response(const idempotency_key& key) const;
+  struct stored_answer {
+    command_response response;
+    std::uint64_t sequence = 0;  ///< of its record
+  };
+  std::optional<stored_answer> stored_response(const idempotency_key& key) const;
   std::optional<rejection> overload() const;
   bool has_aggregate(const storage::address& a) const;
   std::vector<telemetry::duty> duties() const;

@@ -12,6 +12,10 @@
 #include <crema/result.hpp>
 #include "core/queries/stored.hpp"
 
+namespace crema {
+struct context_declaration;
+}
+
 namespace crema::actors {
 
 using std::chrono::milliseconds;
@@ -53,6 +57,16 @@ struct context_settings {
   milliseconds slow_min{0}, slow_max{0};  ///< a random delay in this range before each request and ask
 };
 
+/// One call of an author's decide().
+struct rule_call {
+  const context_declaration& context;
+  const value& state;
+  std::uint64_t version = 0;
+  const value& command;
+  const given& inputs;
+  const trace_context& trace;
+};
+
 struct runtime_settings {
   shard_position place;  ///< the shard whose aggregates run here
   std::uint16_t partitions = 16;
@@ -74,7 +88,6 @@ struct runtime_settings {
   std::uint32_t restart_intensity = 10;
   milliseconds restart_period{10000};
   milliseconds backoff_min{10}, backoff_max{5000};
-  milliseconds undo_retry_min{200}, undo_retry_max{60000};  ///< the backoff of an undo after poison_attempts failures
   milliseconds idempotency_ttl{24 * 3600 * 1000};
   milliseconds clock_jump_min{5000};  ///< a larger change of the wall clock is a jump
   milliseconds clock_settle{10000};   ///< a jump is followed once it has persisted this long
@@ -101,6 +114,8 @@ struct runtime_settings {
   system_settings system;                            ///< the system's own settings
   /// Makes given::random_token() and the keys of calls; thread-safe. Empty: they come from `seed`, which is right only for tests.
   std::function<std::string()> random_token;
+  /// Set by the simulation, which checks every decision: it is called in place of each rule, and calls that.
+  std::function<result<outcome>(const rule_call&)> run_rule;
   /// Converts to local time, represented as if it were UTC.
   std::function<timestamp(timestamp)> local_time = [](timestamp t) { return t; };
 };

@@ -110,7 +110,7 @@ void view_copier::follow(const std::stop_token& stop) {
 
 // The journal may be behind the checkpoint, if older data was put in place or a cluster recovered without its last acknowledged commits.
 void view_copier::resume(std::string_view checkpoint) {
-  for (auto& v : views_) v.records = storage::visible_records({v.declared});
+  for (auto& v : views_) v.records = storage::view_group({v.declared});
   for (auto& v : global_views_) v.order = {};
   next_event_ = 0;
   last_ = {};
@@ -126,7 +126,7 @@ void view_copier::resume(std::string_view checkpoint) {
       throw copy_failed("the copy belongs to a different journal; starting a new copy");
     }
     next_event_ = in.varint();
-    for (auto& v : views_) v.records.resume(in.bytes(), *now, types_);
+    for (auto& v : views_) v.records.resume(in.bytes());
     for (auto& v : global_views_) v.order = {in.varint(), in.varint()};
   }
   position_ = std::max<std::uint64_t>(next_event_, 1);  // where an empty journal ends
@@ -152,7 +152,7 @@ bool view_copier::copy_some(const std::stop_token& stop) {
   timestamp up_to;
   for (const auto& r : some->records) {
     for (auto& v : views_)
-      for (const auto& visible : v.has_failed ? storage::visible_records::records() : v.records.receive_batch(r)) show(v.records, *visible);
+      if (!v.has_failed && v.records.advance(*r)) show(v.records, *r);
     if (r->sequence < next_event_) continue;
     for (std::size_t i = 0; i < r->events.size(); ++i)
       to_.add({r->sequence + i, r->subject.context, r->subject.id, r->at, r->trace, r->events[i], r->principal});
@@ -163,7 +163,7 @@ bool view_copier::copy_some(const std::stop_token& stop) {
   return !caught_up_;
 }
 
-void view_copier::show(const storage::visible_records& view, const storage::journal_record& r) try {
+void view_copier::show(const storage::view_group& view, const storage::journal_record& r) try {
   view.show(r, [this](const view_declaration& v) -> row_store& { return to_.rows_of(v); });
 } catch (const copy_failed&) { throw; } catch (const std::exception& e) {
   throw storage::view_failure(*view.views().front(), r.sequence, e);
@@ -195,7 +195,7 @@ bool view_copier::copy_global(copied_global_view& view, const std::stop_token& s
       });
     } catch (const query_rejected&) {}  // a shard on another node does not answer
   }
-  const storage::visible_records shown({view.declared});
+  const storage::view_group shown({view.declared});
   for (const auto& r : some) show(shown, *r);
   view.order = {stored.build, view.order.count + some.size()};
   return some.size() == records_per_commit;
@@ -207,7 +207,7 @@ void view_copier::commit(timestamp up_to, bool caught_up) {
   wire::put_fixed64(done.checkpoint, last_.checksum);
   wire::put_varint(done.checkpoint, next_event_);
   for (const auto& v : views_) {
-    wire::put_bytes(done.checkpoint, v.records.checkpoint(types_));
+    wire::put_bytes(done.checkpoint, v.records.checkpoint());
     if (v.records.position() < next_event_) done.incomplete.push_back(v.declared->resource.collection);
   }
   for (const auto& v : global_views_) {

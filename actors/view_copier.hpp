@@ -44,7 +44,7 @@ class view_copier {
 
   struct copied_view {
     const view_declaration* declared;
-    storage::visible_records records{{declared}};
+    storage::view_group records{{declared}};
     bool has_failed = false;
   };
   // One that spans shards follows the order in which its first shard has shown their records.
@@ -58,7 +58,7 @@ class view_copier {
   void follow(const std::stop_token& stop);
   void resume(std::string_view checkpoint);
   bool copy_some(const std::stop_token& stop);
-  void show(const storage::visible_records& view, const storage::journal_record& r);
+  void show(const storage::view_group& view, const storage::journal_record& r);
   bool copy_global(copied_global_view& view, const std::stop_token& stop);
   void commit(timestamp up_to, bool caught_up);
   std::uint64_t behind() const;

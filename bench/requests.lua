@@ -1,12 +1,13 @@
 -- Request generators and the report for wrk. Arguments: a seed, then
 --   post                an order with a random phone number
 --   again PHONES        an order from one of PHONES returning customers, chosen at random
+--   transfer ACCOUNTS EXPRESS   a transfer of examples/bank between two of ACCOUNTS accounts; EXPRESS is true or false
 --   orders PATH COUNT [PHONES]   COUNT orders at PATH; with PHONES, that many customers take turns in a fixed, scattered order
 -- ORDER in the environment replaces the body of the cafeteria's order.
 -- The last line of output is JSON, with latencies in ms. Errors are responses with status 400 or higher, and failed connections.
 local headers = { ["Content-Type"] = "application/json" }
 local body = os.getenv("ORDER") or '{"phoneNumber":"010%08d","productName":"coffee","qty":2,"amt":1000}'
-local highest, path, phones = 1, nil, nil
+local highest, path, phones, express = 1, nil, nil, nil
 
 local ffi = require("ffi")
 ffi.cdef("int getpid(); int kill(int, int);")
@@ -43,12 +44,17 @@ local ask = {
     return wrk.format("POST", "/orders", headers, string.format(body, math.random(0, highest - 1)))
   end,
   orders = counted_order,
+  transfer = function()
+    local payer = math.random(0, highest - 1)
+    local payee = (payer + math.random(1, highest - 1)) % highest
+    return wrk.format("POST", "/transfers", headers, string.format('{"payer":"%d","payee":"%d","amount":1,"express":%s}', payer, payee, express))
+  end,
 }
 
 function init(arguments)
   math.randomseed(tonumber(arguments[1]))
   request = assert(ask[arguments[2]], "the head of this file lists the generators")
-  highest, path = tonumber(arguments[3]) or 1, arguments[3]
+  highest, path, express = tonumber(arguments[3]) or 1, arguments[3], arguments[4]
   if arguments[2] == "orders" then
     phones = tonumber(arguments[5])
     response, is_over = count_answer, function() return sent >= tonumber(arguments[4]) end

@@ -66,7 +66,7 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.ask_time_limit, "runtime.askTimeoutMs", integer(1, 10 * minute_ms, "ms"),
        "Maximum time that a context waits for another context's reply.");
   bind(http.request_time_limit_ms, "runtime.requestTimeoutMs", integer(1, 10 * minute_ms, "ms"),
-       "Maximum duration of a request, including all its steps. After this time, the request is undone and returns 504.");
+       "Maximum duration of a request, including all its steps. After this time, the request has no effect and returns 504.");
   bind(s.step_timeout, "runtime.stepTimeoutMs", integer(100, hour_ms, "ms"),
        "Maximum time for one call of a rule, policy, projection or reader. After it, the thread is replaced and the message becomes a "
        "dead letter.");
@@ -86,7 +86,6 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind.also(http.in_flight_max, "runtime.inFlightMax");
   bind.constant(s.backlog_change_max, "runtime.backlogChangeMax");
   bind.constant(s.poison_attempts, "runtime.poisonAttempts");
-  bind.constant(s.undo_retry_max, "runtime.undoRetryMaxMs");
   bind.constant(s.sort_rows_max, "runtime.sortRowsMax");
   bind.constant(s.build_step_size, "runtime.buildStepSize");
 }

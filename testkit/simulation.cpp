@@ -212,6 +212,7 @@ class generated_campaign {
     ++report_.runs_by_shards[shards_of_seed(r.seed)];
     report_.nodes = r.nodes;
     for (const auto& [between, asks] : result.cross_shard_asks) report_.cross_shard_asks[between] += asks;
+    for (const auto& [ask, times] : result.conflicts) report_.conflicts[ask] += times;
     report_.faults += result.fired_faults.size();
     for (const auto& [what, times] : result.cases) report_.cases[what] += times;
     return result;
@@ -262,10 +263,7 @@ class generated_campaign {
       for (const auto& record : end.journal)
         for (const auto& e : record.events)
           report_.events.push_back(end.system.contexts[record.subject.context].name + "/" + std::to_string(record.subject.id) + " " +
-                                   to_string(e) +
-                                   (record.held           ? " (asked)"
-                                    : record.compensating ? " (undo)"
-                                                          : ""));
+                                   to_string(e) + (record.is_asked() ? " (asked)" : ""));
     };
     report_.violations = run(r, show).found.all();
   }
@@ -312,6 +310,8 @@ std::string to_string(const simulation_report& report) {
            std::to_string(c.rejected) + " rejected" + (c.rejected > 0 ? ", most often: " + c.most_common_rejection : "") + "\n";
   if (!report.cross_shard_asks.empty()) out += "Asks to another shard (a placement would save each a commit):\n";
   for (const auto& [between, asks] : report.cross_shard_asks) out += "  " + between + ": " + std::to_string(asks) + "\n";
+  if (!report.conflicts.empty()) out += "Asks that waited for another chain (if they commute, declare them by overlaps):\n";
+  for (const auto& [ask, times] : report.conflicts) out += "  " + ask + ": " + std::to_string(times) + "\n";
   if (!report.cases.empty()) out += "External services:\n";
   for (const auto& [what, times] : report.cases) out += "  " + what + ": " + std::to_string(times) + "\n";
   append_section(out, "Events that no run recorded", report.events_never_recorded);

@@ -160,7 +160,7 @@ crema_nightly("simulation: 300 seeds of microservices" crema-sim --microservices
 crema_nightly("simulation: 50 seeds of large outages of microservices" crema-sim --microservices --nodes 3 --seeds 50)
 add_test(NAME "simulation: 6 seeds of backups" COMMAND crema-sim --backup --seeds 6)
 crema_nightly("simulation: 300 seeds of backups" crema-sim --backup --seeds 300)
-crema_nightly("model: the protocol of holds" ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
+crema_nightly("model: the commit protocol of chains" ${CMAKE_SOURCE_DIR}/tests/model/check.sh)
 crema_nightly("simulation: 300 seeds of liveness" crema-sim --liveness --seeds 300)
 crema_nightly("simulation: 1000 seeds of payments" crema-sim --payments --seeds 1000)
 crema_nightly("simulation: 300 seeds of payments in clusters" crema-sim --payments --nodes 3 --seeds 300)

@@ -133,7 +133,7 @@ WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 # of them.
 ROOMS = {
     "storage": ["store", "settings", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
-    "actors": ["settings", "runtime", "messaging", "calls", "entity", "background", "supervision", "reports"],
+    "actors": ["settings", "runtime", "transactions", "messaging", "calls", "entity", "background", "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
 

@@ -221,8 +221,12 @@ std::optional<std::string> eraser::clear_obstacles(const storage::redaction& pla
     if (p.is_timer && !p.is_renamed) continue;
     if (p.has_forgotten_recipient)
       send_to(shared_.directory.calls(p.ref.where.context).get(), resolve_call{p.ref.id, std::nullopt, [](const auto&) {}});
-    obstacle = std::string(p.is_timer ? "A timer" : "A message") + " with the person's data is pending for '" +
-               shared_.system.contexts[p.ref.where.context].name + with_program_name("'; see: crema outbox");
+    const bool is_intent = p.ref.is_open_record();
+    obstacle = std::string(p.is_timer  ? "A timer"
+                           : is_intent ? "A step"
+                                       : "A message") +
+               " with the person's data is pending for '" + shared_.system.contexts[p.ref.where.context].name +
+               with_program_name("'; see: crema ") + (is_intent ? "holds" : "outbox");
   }
   if (obstacle) return obstacle;
   if (shared_.journal.confirms() && plan.changes.changes.size() > replicated_redaction_max)

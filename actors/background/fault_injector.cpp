@@ -150,6 +150,7 @@ class fault_injector : public base_actor {
   void pass(intercepted_delivery d) { shared_.dispatcher.hand_over(std::move(d.what)); }
 
   void pass_twice(intercepted_delivery d) {
+    if (d.what->is<delivery::ask>()) d.what->as<delivery::ask>().has_arrived = std::make_shared<std::atomic<bool>>(false);
     auto again = copy_of(*d.what);
     ++shared_.contexts[again->to.context].mailbox;
     d.what->may_be_duplicate = again->may_be_duplicate = true;

@@ -83,7 +83,7 @@ class projector : public base_actor {
   static constexpr auto no_views = std::numeric_limits<std::uint64_t>::max();  // the position while the builder has them all
 
   void load() {
-    views_ = std::make_unique<storage::projection>(view_list(), shared_.store, shared_.types);
+    views_ = std::make_unique<storage::projection>(view_list(), shared_.store);
     awaited_ = storage::views_of(shared_.system, context_.index, shared_.settings.place);
     log_.seek(views_->position());
     views_->on_visible([this](const storage::journal_record& r) {

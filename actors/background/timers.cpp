@@ -140,7 +140,6 @@ class timer_service : public base_actor {
     const auto r = shared_.records.new_record(m.to);
     r->partition = m.ref.where.partition;
     copy_origin(*r, m);
-    r->compensating = m.compensating;
     r->fired.emplace_back(m.due_ms, m.ref.id);
     r->messages.push_back(m);
     r->messages.back().due_ms = 0;

@@ -98,7 +98,7 @@ struct call_attempt {
 class call_dispatcher : public base_actor {
  public:
   call_dispatcher(caf::actor_config& cfg, const call_dispatcher_dependencies& shared, const context_declaration& context, fence guard)
-      : base_actor(cfg), shared_(shared), context_(context), guard_(guard), inbox_(guard_.where, shared.first_sequence) {
+      : base_actor(cfg), shared_(shared), context_(context), guard_(guard), inbox_(guard_.where) {
     run_in_context(context.index);
   }
 

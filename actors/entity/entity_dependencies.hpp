@@ -1,46 +1,19 @@
 // The parts of a node that an entity uses.
 #pragma once
 
-#include <memory>
-#include <string>
-#include <vector>
-
-#include "actors/runtime/clock.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/directory.hpp"
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/journal.hpp"
-#include "actors/runtime/locator.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/pending_holds.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/span_recorder.hpp"
-#include "actors/settings.hpp"
-#include "storage/store.hpp"
+#include "actors/transactions/step_dependencies.hpp"
+#include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
 
 /// One per node. It outlives all entities.
-struct entity_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct entity_dependencies : step_dependencies {
   fault_registry& faults;
   random_source& random;
   span_recorder& spans;
-  record_clock& records;
-  const locator& locations;
-  const std::shared_ptr<reference_data>& references;
-  bool keeps_creation_times;
-  std::vector<context_status>& contexts;
-  pending_holds& holds;
-  message_dispatcher& dispatcher;
-  actors::directory& directory;
-  const std::string& history;
+  transaction_manager& transactions;
 };
 
 }  // namespace crema::actors

@@ -50,11 +50,8 @@ struct restart_now {
 struct evict_suspended {
   suspension_changed of;
 };
-struct undo_again {
-  storage::outbox_ref ref;
-};
 
-// A bounded set of recent deliveries, to detect the duplicates that an injected fault causes.
+// A bounded set of recent messages, to detect the duplicates that an injected fault causes.
 class duplicate_filter {
  public:
   using name = std::pair<std::uint64_t, std::uint64_t>;
@@ -86,6 +83,7 @@ class active_entities {
     if (to.key.empty()) return to.id;
     for (const auto* const ids : {&stored_ids_, &ids_by_key_})
       if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
+    if (const auto lock = shared_.entities.transactions.find_lock(to)) return lock->subject.id;  // first: it lasts until the index has it
     const auto key = storage::unique_key(context_.id, to.key);
     std::optional<std::uint64_t> stored;
     if (shared_.store.may_contain(storage::table::index, key))
@@ -178,7 +176,7 @@ class active_entities {
       if (contains(id)) return false;
       cached_.erase(id);
     }
-    return true;
+    return !shared_.entities.transactions.has_lock_among(suspended.aggregates, guard_.where);
   }
   bool empty() const noexcept { return by_use_.empty(); }
   void clear_cached_keys() { stored_ids_.clear(); }
@@ -277,7 +275,7 @@ class active_entities {
     }
     s.finished_at_start = s.by.sent;
     if (const auto cached = cached_.find(s.id); cached != cached_.end()) {
-      s.by.gauge->state = std::move(cached->second);
+      s.by.gauge->aggregate = std::move(cached->second);
       cached_.erase(cached);
     }
     if (const auto waiting = std::exchange(s.waiting, nullptr))
@@ -355,7 +353,7 @@ class active_entities {
   void passivate_or_requeue(place p) {
     if (!is_idle(*p)) return touch(p);
     // Most aggregates are never needed again. One that has come back once will probably do so again.
-    if (auto state = std::exchange(p->by.gauge->state, {}); state.was_reactivated && make_room_in(cached_)) {
+    if (auto state = std::exchange(p->by.gauge->aggregate, {}); state.was_reactivated && make_room_in(cached_)) {
       const bool is_new = cached_.emplace(p->id, std::move(state)).second;
       assert_that(is_new, "an active aggregate has no cached state");
     }
@@ -373,12 +371,12 @@ class active_entities {
   const partition_supervisor_dependencies& shared_;
   const context_declaration& context_;
   const fence guard_;
-  std::list<slot> by_use_;                                            // least recently used first
-  boost::unordered_flat_map<std::uint64_t, place> slots_;             // by number
-  id_map ids_by_key_;                                                 // of active ones whose key may not be in the index yet
-  id_map stored_ids_;                                                 // cached from the index; only an erasure changes a key's number
-  boost::unordered_flat_map<std::uint64_t, aggregate_state> cached_;  // of passivated ones
-  std::int64_t counted_ = 0;                                          // the slot count last reported to the node
+  std::list<slot> by_use_;                                             // least recently used first
+  boost::unordered_flat_map<std::uint64_t, place> slots_;              // by number
+  id_map ids_by_key_;                                                  // of active ones whose key may not be in the index yet
+  id_map stored_ids_;                                                  // cached from the index; only an erasure changes a key's number
+  boost::unordered_flat_map<std::uint64_t, loaded_aggregate> cached_;  // of passivated ones
+  std::int64_t counted_ = 0;                                           // the slot count last reported to the node
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
 };
@@ -387,12 +385,7 @@ class partition_supervisor : public base_actor {
  public:
   partition_supervisor(caf::actor_config& cfg, const partition_supervisor_dependencies& shared, const context_declaration& context,
                        fence guard)
-      : base_actor(cfg),
-        shared_(shared),
-        context_(context),
-        guard_(guard),
-        inbox_(guard.where, shared.first_sequence),
-        entities_(*this, shared_, context, guard) {
+      : base_actor(cfg), shared_(shared), context_(context), guard_(guard), inbox_(guard.where), entities_(*this, shared_, context, guard) {
     ++shared_.contexts[context_.index].lanes_closed;
   }
 
@@ -408,16 +401,13 @@ class partition_supervisor : public base_actor {
                   },
                   [this](barrier_passed) {
                     inbox_.barrier_passed(shared_.journal.durable() - 1);
-                    if (admit_requests()) read_lane();
+                    admit_requests();
+                    read_lane();
                   },
                   [this](read_more) { read_lane(); }, [this](restart_now m) { restart(m); },
                   [this](waiting_change& m) { change_waiting(m); }, [this](look_at_backlog) { release_held_back(); },
-                  [this](const std::shared_ptr<actor_survey>& s) { add_to(*s); },
-                  [this](const undo_again& m) {
-                    const auto at = failing_undos_.find(m.ref);
-                    if (at != failing_undos_.end()) forward(std::move(failing_undos_.extract(at).mapped()));
-                  },
-                  [this](const suspension_changed& m) { on_suspension(m); }, [this](const evict_suspended& m) { evict(m.of); },
+                  [this](const std::shared_ptr<actor_survey>& s) { add_to(*s); }, [this](const suspension_changed& m) { on_suspension(m); },
+                  [this](const evict_suspended& m) { evict(m.of); },
                   [this](sweep_now m) {
                     if (m.timer != sweep_timers_) return;
                     if (inbox_.state() == inbox::phase::live) receive_parked();
@@ -433,7 +423,6 @@ class partition_supervisor : public base_actor {
     stash_.clear();
     held_back_.clear();
     suspended_.clear();
-    failing_undos_.clear();
   }
 
   const char* name() const override { return "crema.partition"; }
@@ -501,35 +490,12 @@ class partition_supervisor : public base_actor {
     receive_parked();
   }
 
-  // The predecessor's appends are now durable, so aggregates can load their latest state. Unconfirmed steps are undone first, or a caller
-  // would take them for final. Returns false if the lane cannot be read.
-  bool admit_requests() {
-    if (admits_requests_) return true;
-    std::vector<inbox::left_step> left;
-    try {
-      left = inbox_.left_steps(*shared_.store.read(), shared_.types);
-    } catch (const std::exception& e) {
-      cannot_read(e.what());
-      return false;
-    }
-    for (const auto& step : left) forward_from_disk(shared_.dispatcher.delivery_of(step.ref, step.held));
-    admits_requests_ = true;
+  // The predecessor's appends are now durable, so aggregates can load their latest state.
+  void admit_requests() {
+    if (std::exchange(admits_requests_, true)) return;
     receive_parked();
-    unstash<delivery::undo>();
-    unstash<delivery::request, delivery::ask>();
+    for (auto& d : std::exchange(stash_, {})) d->is_durable() ? stash_.push_back(std::move(d)) : forward(std::move(d));
     --shared_.contexts[context_.index].lanes_closed;
-    return true;
-  }
-
-  // Delivers the stashed deliveries of these kinds, in order.
-  template <class... Kind>
-  void unstash() {
-    for (auto& d : std::exchange(stash_, {})) {
-      if ((d->template is<Kind>() || ...))
-        forward(std::move(d));
-      else
-        stash_.push_back(std::move(d));
-    }
   }
 
   void sweep_after(milliseconds pause) {
@@ -541,19 +507,14 @@ class partition_supervisor : public base_actor {
     for (auto& d : shared_.dispatcher.unpark(guard_.where)) receive(std::move(d));
   }
 
-  // An ask is identified by its asker and ask number, a durable message by its permanent id.
   bool is_duplicate(const delivery& d) {
-    if (d.is<delivery::ask>()) return !seen_asks_.first_time({d.as<delivery::ask>().reply_to.id(), d.as<delivery::ask>().number});
+    if (d.is<delivery::ask>()) return d.as<delivery::ask>().has_arrived->exchange(true);
     return !seen_messages_.first_time({d.ref().id.sequence, d.ref().id.index});
   }
 
   void receive(delivery_ptr d) {
     if (d->may_be_duplicate && d->epoch == 0 && is_duplicate(*d)) return shared_.dispatcher.acknowledge(*d);
     const bool returned_from_here = d->epoch == guard_.epoch;
-    // Holds of an earlier run exist only on disk. A predecessor read this one from there, and so does this supervisor.
-    if (d->is<delivery::undo>() && !d->as<delivery::undo>().is_remote && !returned_from_here &&
-        d->ref().id.sequence < shared_.first_sequence)
-      return shared_.dispatcher.acknowledge(*d);
     if (!d->is<delivery::message>() && !admits_requests_) {
       stash_.push_back(std::move(d));
     } else if (!d->is<delivery::message>() || returned_from_here) {
@@ -581,7 +542,7 @@ class partition_supervisor : public base_actor {
 
   // A slow context must not use up runtime.activeMax or runtime.inFlightMax, which all contexts share.
   void admit(delivery_ptr&& d) {
-    if (d->epoch == guard_.epoch || d->is<delivery::undo>()) return forward(std::move(d));
+    if (d->epoch == guard_.epoch) return forward(std::move(d));
     const auto behind = backlog();
     if (!d->is_durable() && behind.longest_wait >= wait_for_thread_max)
       return shared_.dispatcher.refuse(*d, rejection::overloaded("The rules of '" + context_.name + "' are too slow for its requests."));
@@ -607,7 +568,7 @@ class partition_supervisor : public base_actor {
     } catch (const std::exception& e) {
       // Treating this as "not found" would create a second aggregate for the key. A retry would fail in the same way.
       ++d->attempts;
-      return give_up(std::move(d), std::string("cannot look up the aggregate by its key: ") + e.what());
+      return dead_letter(*d, std::string("cannot look up the aggregate by its key: ") + e.what());
     }
     if (suspension_ && suspension_->aggregates.contains({context_.index, id})) return suspended_.push_back(std::move(d));
     const auto limit = static_cast<std::int64_t>(shared_.settings.active_max);
@@ -631,39 +592,13 @@ class partition_supervisor : public base_actor {
     if (m.is != handler_failed::cause::partner_unavailable) ++d.attempts;
     const bool is_given_up = m.is == handler_failed::cause::fatal || d.attempts >= shared_.settings.poison_attempts;
     if (!is_given_up) {
-      if (d.compensating && d.is_durable())
-        shared_.undos.failed(d.ref(), m.error);
-      else if (d.is_durable())
-        shared_.failed.add(d.ref(), m.error);
+      if (d.is_durable()) shared_.failed.add(d.ref(), m.error);
       shared_.entities.spans.mark(mark_kind::redelivery, d);
       entities_.deliver_first_after_restart(m.id, std::move(m.with));
     } else {
-      give_up(std::move(m.with), m.error);
+      dead_letter(d, m.error);
     }
     restart_later(m.id, is_given_up);
-  }
-
-  void give_up(delivery_ptr d, const std::string& error) {
-    if (d->compensating && d->is_durable())
-      undo_later(std::move(d), error);
-    else
-      dead_letter(*d, error);
-  }
-
-  // An undo is retried forever, since part of a rejected request stays in effect until then. Its aggregate keeps handling other messages.
-  void undo_later(delivery_ptr d, const std::string& error) {
-    const auto& s = shared_.settings;
-    shared_.undos.failed(d->ref(), error);
-    const auto tries_later = 1 + (d->attempts > s.poison_attempts ? d->attempts - s.poison_attempts : 0);
-    const auto wait = process::backoff(tries_later, s.undo_retry_min, s.undo_retry_max, shared_.random.next());
-    shared_.undos.waits_until(d->ref(), shared_.time.steady_ms() + wait.count());
-    telemetry::log(telemetry::level::error, with_program_name("an undo failed and will be retried; see: crema supervisors"),
-                   {{"aggregate", context_.name + "/" + std::to_string(d->to.id)},
-                    {"undo", std::string(command_name(d->payload))},
-                    {"attempts", std::to_string(d->attempts)},
-                    {"wait_ms", std::to_string(wait.count())}});
-    send_after(this, wait, undo_again{d->ref()});
-    failing_undos_.emplace(d->ref(), std::move(d));
   }
 
   void restart_later(std::uint64_t id, bool is_given_up) {
@@ -704,23 +639,14 @@ class partition_supervisor : public base_actor {
       return d->acknowledged;
     });
     for (const auto id : aggregates) restart_after(id, milliseconds(0));
-    if (drops)
-      return change.skip_all(rejection::conflict("Its receiver has already taken it. If it keeps waiting, stop its context first."));
-    for (const auto& [ref, e] : change.entries) {
-      auto undo = failing_undos_.extract(ref);
-      if (undo) {
-        ++undo.mapped()->retries;
-        forward(std::move(undo.mapped()));
-      }
-      e.done(undo ? std::nullopt : std::optional(not_backing_off()));
-    }
+    change.skip_all(drops ? rejection::conflict("Its receiver has already taken it. If it keeps waiting, stop its context first.")
+                          : not_backing_off());
   }
 
   // Stores the message for operators, and answers any waiting caller.
   void dead_letter(delivery& d, const std::string& error) {
-    assert_that(!(d.compensating && d.is_durable()), "a failing undo is retried forever");
     auto& names = shared_.dispatcher.timer_names();
-    if (d.is_named_timer() && names.classify(d.ref()) == named_timers::verdict::drop) return shared_.dispatcher.acknowledge(d);
+    if (d.is_named_timer() && names.is_cancelled(d.ref())) return shared_.dispatcher.acknowledge(d);
     ++shared_.contexts[context_.index].dead_letters;
     const auto r = shared_.records.new_record(d.to);
     r->partition = guard_.where.partition;
@@ -728,8 +654,7 @@ class partition_supervisor : public base_actor {
     r->dead_lettered = dead_letter_of(d, error, d.attempts, guard_.where, r->at);
     if (d.is_replay()) r->dead_letters_removed.push_back(d.as<delivery::request>().replays);
     if (d.is<delivery::message>()) r->consumed.push_back(d.ref());
-    const auto written =
-        d.is_named_timer() ? names.append({.guard = guard_, .record = r}) : shared_.journal.append({.guard = guard_, .record = r});
+    const auto written = names.append({.guard = guard_, .record = r});
     telemetry::log(telemetry::level::error,
                    with_program_name("a message failed too often and went to the dead letters; see: crema deadletters list"),
                    {{"aggregate", context_.name + "/" + std::to_string(d.to.id)},
@@ -755,11 +680,10 @@ class partition_supervisor : public base_actor {
   suspension_ptr suspension_;
   std::vector<delivery_ptr> suspended_;  // until it ends
   active_entities entities_;
-  std::map<storage::outbox_ref, delivery_ptr> failing_undos_;  // each waits for its next attempt
-  std::map<std::uint64_t, std::uint64_t> restarts_;            // by aggregate: the number of its pending restart
+  std::map<std::uint64_t, std::uint64_t> restarts_;  // by aggregate: the number of its pending restart
   std::uint64_t restarts_scheduled_ = 0;
-  duplicate_filter seen_asks_, seen_messages_;
-  bool admits_requests_ = false;  // requests, asks and undos wait until the first barrier
+  duplicate_filter seen_messages_;
+  bool admits_requests_ = false;  // requests and asks wait until the first barrier
 };
 
 }  // namespace

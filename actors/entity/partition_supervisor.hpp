@@ -19,7 +19,6 @@
 #include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/pending_undos.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/settings.hpp"
 #include "storage/store.hpp"
@@ -34,9 +33,7 @@ struct partition_supervisor_dependencies {
   actors::journal& journal;
   random_source& random;
   record_clock& records;
-  std::uint64_t first_sequence;
   std::vector<context_status>& contexts;
-  pending_undos& undos;
   failed_attempts& failed;
   std::atomic<std::int64_t>& active;
   message_dispatcher& dispatcher;

@@ -16,7 +16,7 @@ namespace {
 struct predecessor_is_on_disk {};
 
 // Records each message from another shard exactly once: the sender's position is stored in the same record as its messages. They are then
-// dispatched like local messages. A verdict is carried out instead, which can happen only once: it ends its hold.
+// dispatched like local messages.
 class arrivals : public base_actor {
  public:
   arrivals(caf::actor_config& cfg, const arrivals_dependencies& shared) : base_actor(cfg), shared_(shared) {}
@@ -68,28 +68,16 @@ class arrivals : public base_actor {
   // Returns whether all is recorded.
   bool take(const incoming_batch& a) {
     const auto& b = a.what;
-    std::vector<storage::stored_message> all, fresh;
-    const bool is_readable = decode(b, all);
-    const auto before = shared_.journal.next_sequence();
-    bool has_only_verdicts = true;
-    for (auto& m : all) {
-      if (const auto* const v = m.payload.as<verdict>()) {
-        if (!record(b, std::exchange(fresh, {})) || !shared_.dispatcher.carry_out(*v, {b.from, m.ref.id.sequence}, shared_.records.now()))
-          return quit(), false;
-        continue;
-      }
-      has_only_verdicts = false;
-      if (m.ref.id > last_from(b.from, b.context)) fresh.push_back(std::move(m));
-    }
+    std::vector<storage::stored_message> fresh;
+    const bool is_readable = decode(b, fresh);
+    std::erase_if(fresh, [&](const auto& m) { return m.ref.id <= last_from(b.from, b.context); });
     if (!record(b, std::move(fresh))) return quit(), false;
     if (!is_readable) return false;
     const auto confirm = [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
       receipt.next_sequence = log.durable();
       done(receipt);
     };
-    // A replaced leader lacks the later holds. So a receipt needs a commit behind its batch, or else proof of leadership.
-    const bool has_recorded = shared_.journal.next_sequence() > before;
-    shared_.journal.append({.on_durable = {confirm}, .deferrable = has_only_verdicts && has_recorded});
+    shared_.journal.append({.on_durable = {confirm}});
     return true;
   }
 

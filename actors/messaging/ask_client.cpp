@@ -16,12 +16,13 @@ namespace crema::actors {
 namespace {
 
 constexpr milliseconds look_at_open_asks_every{10};
-constexpr milliseconds resend_ask_after{250};
+constexpr milliseconds resend_after{250};  // an ask or a verdict
 constexpr milliseconds probe_shard_every{250};
 constexpr int unanswered_probes_max = 3;         // then the circuit opens, so after a second of silence
 constexpr std::uint64_t numbers_reserved = 256;  // at a time, in each context
 
 struct send_items {};
+struct resend_verdicts {};
 struct look_at_asks {
   std::int64_t due_ms = 0;
 };
@@ -41,10 +42,16 @@ class ask_client : public base_actor {
   }
 
   caf::behavior make_behavior() override {
+    send_verdicts({});
     return handle([this](outgoing_ask& ask) { receive(std::move(ask)); }, [this](const message_batch& b) { receive(b); },
-                  [this](send_items) { flush(); },
-                  [this](const undo_remote_step& m) {
-                    queue(m.step.shard, {kind::undo, m.ask, m.step.sequence});
+                  [this](send_items) { flush(); }, [this](const chain_committed& m) { send_verdicts(m.id); },
+                  [this](const chain_aborted& m) {
+                    queue_for_each(m.shards, {kind::abort, m.id});
+                  },
+                  [](const verdict_deadline&) {},
+                  [this](resend_verdicts) {
+                    will_resend_ = false;
+                    send_verdicts({});
                   },
                   [this](const reservation_written& m) { on_reserved(m.up_to); },
                   [this](look_at_asks m) {
@@ -70,9 +77,11 @@ class ask_client : public base_actor {
     outgoing_ask ask;
     std::string body;
     std::int64_t sent_ms = 0;
+    std::uint64_t server = 0;  // the incarnation for which it was first sent
   };
   struct partner_shard {
     ask_message queued;
+    std::uint64_t server = 0;                 // its incarnation, as it was last heard; 0: not yet
     std::optional<std::int64_t> probe_at_ms;  // set while it owes an answer
     int unanswered_probes = 0;
 
@@ -96,23 +105,48 @@ class ask_client : public base_actor {
       body = encode_ask(*ask, shared_.types);
     } catch (const std::exception& e) { return fail(ask, e); }
     unsent_.push_back({std::move(ask), std::move(body)});
-    if (unsent_.size() == 1) send_unsent();  // else it keeps its place behind those that wait
+    send_unsent();
     arm();
   }
 
   void send_unsent() {
-    while (!unsent_.empty() && may_leave(*unsent_.front().ask)) {
-      const storage::ask_id id{epoch_, ++last_number_};
-      transmit(id, sent_.emplace(id, std::move(unsent_.front())).first->second);
-      unsent_.pop_front();
+    for (auto at = unsent_.begin(); at != unsent_.end() && may_leave(*at->ask);) {
+      const auto to = at->ask.to();
+      if ((at->server = shards_[to].server) == 0) {
+        if (!shards_[to].probe_at_ms) queue(to, {kind::probe});
+        expect_answer(to);
+        ++at;
+        continue;
+      }
+      if (const ask_id id{epoch_, ++last_number_}; shared_.transactions.leave_for(at->ask->chain(), to))
+        transmit(id, sent_.emplace(id, std::move(*at)).first->second);
+      at = unsent_.erase(at);
     }
   }
 
-  void transmit(storage::ask_id id, open_ask& a) {
+  void transmit(ask_id id, open_ask& a) {
     assert_that(id.epoch != 0, "an ask leaves its shard only after a reservation is durable");
     a.sent_ms = shared_.time.steady_ms();
-    queue(a.ask.to(), {kind::ask, id, static_cast<std::uint64_t>(std::max<std::int64_t>(0, a.ask->deadline_ms - a.sent_ms)), a.body});
-    if (auto& probe_at_ms = shards_[a.ask.to()].probe_at_ms; !probe_at_ms) probe_at_ms = a.sent_ms + probe_shard_every.count();
+    const auto left_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(0, a.ask->deadline_ms - a.sent_ms));
+    queue(a.ask.to(), {kind::ask, a.ask->chain()->id, left_ms, id, a.server, a.body});
+    expect_answer(a.ask.to());
+  }
+
+  void expect_answer(shard_id of) {
+    if (auto& probe_at_ms = shards_[of].probe_at_ms; !probe_at_ms) probe_at_ms = shared_.time.steady_ms() + probe_shard_every.count();
+  }
+
+  void send_verdicts(std::optional<storage::chain_id> only) {
+    const auto all = shared_.transactions.unconfirmed_verdicts(only);
+    for (const auto& v : all)
+      if (only || v.sequence < resends_before_) queue_for_each(v.shards, {kind::commit, v.id, v.sequence});
+    if (!only) resends_before_ = shared_.journal.durable();
+    if (!all.empty() && !std::exchange(will_resend_, true)) send_after(this, resend_after, resend_verdicts{});
+  }
+
+  void queue_for_each(std::uint64_t shards, const ask_message::item& item) {
+    for (shard_id to = 0; to < shards_.size(); ++to)
+      if ((shards >> to & 1U) != 0 && to != place_.shard) queue(to, item);
   }
 
   void queue(shard_id to, ask_message::item item) {
@@ -176,43 +210,37 @@ class ask_client : public base_actor {
     shared_.journal.advance_to(m.next_sequence);
     if (shards_.at(b.from).is_open()) set_circuit(b.from, false);
     shards_[b.from].stop_probing();
+    std::vector<storage::chain_id> confirmed;
     for (auto& item : m.items) {
-      if (item.is == kind::reply) on_reply(b.from, item);
+      shards_[b.from].server = item.server;
+      if (item.is == kind::reply) on_reply(item);
       if (item.is == kind::retry) on_retry(item);
       if (item.is == kind::inquiry) on_inquiry(b.from, item);
+      if (item.is == kind::committed) confirmed.push_back(item.chain);
     }
+    if (!confirmed.empty()) shared_.transactions.confirm(b.from, confirmed);
+    send_unsent();
   } catch (const decode_error& e) {
     telemetry::log(telemetry::level::error, "cannot read replies from another shard",
                    {{"shard", std::to_string(b.from)}, {"why", e.what()}});
   }
 
-  void on_reply(shard_id from, const ask_message::item& item) {
+  void on_reply(const ask_message::item& item) {
     auto open = sent_.extract(item.ask);
-    if (!open) return item.number != 0 ? on_inquiry(from, item) : void();
+    if (!open) return;
     auto& ask = open.mapped().ask;
-    hold_ticket::remote_step step{{{from, item.number}, item.ask}, {}, {}};
+    std::vector<storage::record_ref> intents;
     ask_reply reply;
     try {
-      reply = decode_reply(item.body, shared_.types, step.messages);
+      reply = decode_reply(item.body, shared_.types, intents);
     } catch (const decode_error& e) {
-      if (item.number != 0) on_inquiry(from, item);
-      return ask.answer({.refused = rejection::stopped("The '" + partner_of(ask) + "' runs another version: " + e.what() + ".")});
+      reply = {.refused = rejection::stopped("The '" + partner_of(ask) + "' runs another version: " + e.what() + ".")};
     }
-    if (item.number != 0) {
-      step.verdict = storage::verdict_on(step.undo.step, ask->to.context, false);
-      step.verdict.from = ask->from;
-      copy_origin(step.verdict, *ask);
-      step.verdict.causation = 0;
-      for (auto& m : step.messages) {
-        m.ref.where = shared_.locations.lane_of(m.to);
-        m.causation = 0;
-      }
-      reply.causes = {step.undo.step};
-      reply.ticket = std::make_shared<hold_ticket>(shared_.dispatcher, std::move(step));
-    }
+    shared_.transactions.add_stored_intents(*ask->chain(), intents);
     ask.answer(std::move(reply));
   }
 
+  // The chain runs again after the next look, so that a partner that is starting is not flooded.
   void on_retry(const ask_message::item& item) {
     auto open = sent_.extract(item.ask);
     if (!open) return;
@@ -220,11 +248,10 @@ class ask_client : public base_actor {
     refused_for_now_.push_back(std::move(open.mapped()));
   }
 
-  // Only a leader that has committed since the ask knows all records that could confirm it.
+  // Only a leader that has committed since the chain's epoch knows all records that could have committed it.
   void on_inquiry(shard_id from, const ask_message::item& item) {
-    if (item.ask.epoch > epoch_) return take_epoch_after(item.ask.epoch);
-    if (!sent_.contains(item.ask) && !shared_.dispatcher.remote_holds().is_claimed({from, item.number}))
-      queue(from, {kind::undo, item.ask, item.number});
+    if (item.chain.epoch > epoch_) return take_epoch_after(item.chain.epoch);
+    if (!shared_.transactions.may_commit(item.chain, from, static_cast<std::uint8_t>(item.number))) queue(from, {kind::abort, item.chain});
   }
 
   // Time
@@ -232,14 +259,17 @@ class ask_client : public base_actor {
   void look() {
     const auto now_ms = shared_.time.steady_ms();
     for (shard_id to = 0; to < shards_.size(); ++to) probe_if_silent(to, now_ms);
-    unsent_.splice(unsent_.begin(), refused_for_now_);
+    for (auto& a : std::exchange(refused_for_now_, {})) {
+      a.ask->chain()->must_repeat = true;
+      a.ask.answer({.refused = rejection::overloaded("'" + partner_of(a.ask) + "' cannot take the request now; try again.")});
+    }
     unsent_.remove_if([&](open_ask& a) { return gives_up(a.ask, now_ms); });
     for (auto at = sent_.begin(); at != sent_.end();) {
       if (gives_up(at->second.ask, now_ms)) {
         at = sent_.erase(at);
         continue;
       }
-      if (now_ms - at->second.sent_ms >= resend_ask_after.count()) transmit(at->first, at->second);
+      if (now_ms - at->second.sent_ms >= resend_after.count()) transmit(at->first, at->second);
       ++at;
     }
     send_unsent();
@@ -261,7 +291,9 @@ class ask_client : public base_actor {
   }
 
   bool gives_up(outgoing_ask& ask, std::int64_t now_ms) const {
-    if (is_unreachable(ask.to()))
+    if (!ask->chain()->is_open())
+      ask.answer({.refused = chain_has_ended()});
+    else if (is_unreachable(ask.to()))
       refuse_as_unreachable(ask);
     else if (now_ms >= ask->deadline_ms)
       ask.answer({.refused = rejection::timed_out("'" + partner_of(ask) + "' did not answer in time.")});
@@ -312,9 +344,10 @@ class ask_client : public base_actor {
   std::list<std::uint64_t> reserving_;     // the sequences of the reservations that are not durable yet
   std::uint64_t epoch_ = 0, last_number_ = 0;
   std::list<open_ask> unsent_, refused_for_now_;
-  std::map<storage::ask_id, open_ask> sent_;
+  std::map<ask_id, open_ask> sent_;
   std::int64_t armed_for_ms_ = never_armed;
-  bool will_flush_ = false;
+  std::uint64_t resends_before_ = shared_.journal.durable();  // later verdicts have not waited long
+  bool will_flush_ = false, will_resend_ = false;
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Sends this shard's asks to partners in other shards, and turns the replies into tickets (docs/adr/0137). It has a circuit for each shard.
-// It also tells a partner's shard which of its holds will never be confirmed.
+// Sends this shard's asks to partners in other shards, and the verdicts of the chains that have their roots here (docs/adr/0001). It has a
+// circuit for each shard.
 #pragma once
 
 #include <atomic>
@@ -11,6 +11,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
 
 namespace crema::actors {
@@ -48,7 +49,7 @@ struct ask_client_dependencies {
   actors::journal& journal;
   record_clock& records;
   std::vector<context_status>& contexts;
-  message_dispatcher& dispatcher;
+  transaction_manager& transactions;
   const std::function<void(const message_batch&)>& send_to_shard;
   std::atomic<std::uint64_t>& open_circuits;  ///< a bit for each shard that is silent
   const std::function<bool(shard_id)>& is_shard_down;

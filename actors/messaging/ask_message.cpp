@@ -1,15 +1,34 @@
 #include "actors/messaging/ask_message.hpp"
 
+#include "actors/transactions/chain.hpp"
 #include "core/encoding/reply_codec.hpp"
 
 namespace crema::actors {
+
+namespace {
+
+template <class Refs>
+void put_record_refs(wire::writer& out, const Refs& refs) {
+  out.varint(refs.size());
+  for (const auto& ref : refs) {
+    out.varint(ref.shard);
+    out.varint(ref.sequence);
+  }
+}
+
+void read_record_refs(wire::reader& in, std::vector<storage::record_ref>& into) {
+  for (auto left = in.varint(); left > 0; --left) into.push_back({static_cast<shard_id>(in.varint()), in.varint()});
+}
+
+}  // namespace
 
 std::string ask_message::encode() const {
   wire::writer out;
   out.varint(next_sequence);
   for (const auto& i : items) {
     out.byte(static_cast<char>(i.is));
-    for (const auto n : {i.ask.epoch, i.ask.number, i.number}) out.varint(n);
+    storage::put_chain_id(out, i.chain);
+    for (const auto n : {i.number, i.ask.epoch, i.ask.number, i.server}) out.varint(n);
     out.bytes(i.body);
   }
   return out.str();
@@ -18,7 +37,13 @@ std::string ask_message::encode() const {
 ask_message ask_message::decode(std::string_view bytes) {
   wire::reader in(bytes);
   ask_message m{in.varint()};
-  while (!in.done()) m.items.push_back({static_cast<kind>(in.byte()), {in.varint(), in.varint()}, in.varint(), std::string(in.bytes())});
+  while (!in.done())
+    m.items.push_back({static_cast<kind>(in.byte()),
+                       storage::read_chain_id(in),
+                       in.varint(),
+                       {in.varint(), in.varint()},
+                       in.varint(),
+                       std::string(in.bytes())});
   return m;
 }
 
@@ -30,48 +55,45 @@ std::string encode_ask(const delivery& d, const type_catalog& types) {
   m.causation = 0;  // sequences of this shard mean nothing there
   wire::writer out;
   storage::encode_message(m, out, types);
-  for (const auto n : {ask.chain, ask.origin, ask.path}) out.fixed64(n);
+  for (const auto n : {ask.asker_span, ask.origin}) out.fixed64(n);
   out.byte(ask.continues_work);
-  out.byte(static_cast<bool>(ask.undo_command));
-  if (ask.undo_command) encode_value(ask.undo_command, out);
+  const auto& [began_ms, number, shard] = ask.chain->age;
+  for (const auto n : {static_cast<std::uint64_t>(began_ms), number, std::uint64_t{shard}}) out.varint(n);
+  out.varint(to_number(types.contexts[ask.chain->root.context]));
+  out.varint(ask.chain->root.id);
   return out.str();
 }
 
-void decode_ask(std::string_view body, const type_catalog& types, delivery& into) {
+chain_head decode_ask(std::string_view body, const type_catalog& types, delivery& into) {
   wire::reader in(body);
   copy_message(into, storage::decode_message(in, types));
   auto& ask = into.as<delivery::ask>();
-  for (auto* const n : {&ask.chain, &ask.origin, &ask.path}) *n = in.fixed64();
+  for (auto* const n : {&ask.asker_span, &ask.origin}) *n = in.fixed64();
   ask.continues_work = in.byte() != 0;
-  if (in.byte() != 0) ask.undo_command = decode_value(in, types);
+  return {{static_cast<std::int64_t>(in.varint()), in.varint(), static_cast<shard_id>(in.varint())},
+          {index_of_context(types, in.varint()), in.varint(), {}}};
 }
 
-std::string encode_reply(const ask_reply& reply, const storage::hold* step, const type_catalog& types) {
-  if (reply.refused) {
-    std::string out(1, '\1');
-    put_rejection(out, *reply.refused);
-    return out;
-  }
+std::string encode_reply(const ask_reply& reply, const std::set<storage::record_ref>& intents, const type_catalog& types) {
   wire::writer out;
-  out.byte(0);
-  put_reply(out, reply.answer, types);
-  out.varint(reply.causes.size());
-  for (const auto& cause : reply.causes) {
-    out.varint(cause.shard);
-    out.varint(cause.sequence);
+  put_record_refs(out, intents);
+  out.byte(reply.refused.has_value());
+  if (reply.refused) {
+    auto whole = out.str();
+    put_rejection(whole, *reply.refused);
+    return whole;
   }
-  if (step != nullptr)
-    for (const auto& m : step->messages)
-      if (step->leaves_to_asker(m)) storage::encode_message(m, out, types);
+  put_reply(out, reply.answer, types);
+  put_record_refs(out, reply.causes);
   return out.str();
 }
 
-ask_reply decode_reply(std::string_view body, const type_catalog& types, std::vector<storage::stored_message>& messages) {
+ask_reply decode_reply(std::string_view body, const type_catalog& types, std::vector<storage::record_ref>& intents) {
   wire::reader in(body);
+  read_record_refs(in, intents);
   if (in.byte() != 0) return {.refused = read_rejection(in)};
   ask_reply reply{.answer = read_reply(in, types)};
-  for (auto left = in.varint(); left > 0; --left) reply.causes.push_back({static_cast<shard_id>(in.varint()), in.varint()});
-  while (!in.done()) messages.push_back(storage::decode_message(in, types));
+  read_record_refs(in, reply.causes);
   return reply;
 }
 

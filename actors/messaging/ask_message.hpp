@@ -1,8 +1,9 @@
-// What the ask client of one shard and the ask server of another one tell each other (docs/adr/0137). It travels in a message_batch, and
+// What the ask client of one shard and the ask server of another one tell each other (docs/adr/0001). It travels in a message_batch, and
 // gets no receipt. Any of it may be lost, late or repeated. Format: docs/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,22 +11,34 @@
 
 namespace crema::actors {
 
+/// Names an ask that leaves its shard. The ids of one shard's asks increase, also from one leader to the next.
+struct ask_id {
+  std::uint64_t epoch = 0;  ///< the sequence of a record that the asker's leader has committed
+  std::uint64_t number = 0;
+  friend auto operator<=>(const ask_id&, const ask_id&) = default;
+};
+
 struct ask_message {
   /// They mark the batch. No context has these ids.
   static constexpr stored_id to_server{stored_id_count + 2}, to_client{stored_id_count + 3};
 
   enum class kind : std::uint8_t {
-    ask = 1,      ///< `number`: the milliseconds that are left
-    undo = 2,     ///< `number`: the sequence of the hold
-    probe = 3,    ///< the server sends it back
-    reply = 4,    ///< `number`: the sequence of the hold, or 0
-    retry = 5,    ///< this attempt will get no reply. `number`: the epoch of the server's mark
-    inquiry = 6,  ///< the hold with the sequence `number` still waits
+    ask = 1,        ///< `number`: the milliseconds that are left
+    abort = 2,      ///< of `chain`
+    probe = 3,      ///< the server sends it back
+    reply = 4,      ///< to `ask`
+    retry = 5,      ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
+    inquiry = 6,    ///< `chain` has not ended here. `number`: its conflicts
+    commit = 7,     ///< of `chain`. `number`: the sequence of its root's record
+    committed = 8,  ///< the server has durably recorded the steps of `chain`
   };
   struct item {
     kind is = kind::probe;
-    storage::ask_id ask{};
+    storage::chain_id chain{};
     std::uint64_t number = 0;
+    ask_id ask{};
+    /// The incarnation of the server: the one that has sent this, or the only one that may carry out this ask.
+    std::uint64_t server = 0;
     std::string body{};  ///< of an ask or a reply
   };
 
@@ -37,14 +50,20 @@ struct ask_message {
   static ask_message decode(std::string_view bytes);
 };
 
+/// What an ask says about its chain.
+struct chain_head {
+  chain_age age;
+  storage::address root;
+};
+
 /// The body of an ask.
 std::string encode_ask(const delivery& d, const type_catalog& types);
-/// Sets what encode_ask() has written in `into`, which is an ask. Throws decode_error.
-void decode_ask(std::string_view body, const type_catalog& types, delivery& into);
+/// Sets the rest of what encode_ask() has written in `into`, which is an ask. Throws decode_error.
+chain_head decode_ask(std::string_view body, const type_catalog& types, delivery& into);
 
-/// The body of a reply. `step`: the partner's hold, or null.
-std::string encode_reply(const ask_reply& reply, const storage::hold* step, const type_catalog& types);
-/// `messages` gets those that the step leaves to its asker. Throws decode_error.
-ask_reply decode_reply(std::string_view body, const type_catalog& types, std::vector<storage::stored_message>& messages);
+/// The body of a reply. `intents`: those of its chain that the server knows of.
+std::string encode_reply(const ask_reply& reply, const std::set<storage::record_ref>& intents, const type_catalog& types);
+/// Throws decode_error.
+ask_reply decode_reply(std::string_view body, const type_catalog& types, std::vector<storage::record_ref>& intents);
 
 }  // namespace crema::actors

@@ -6,15 +6,13 @@
 #include <utility>
 
 #include "actors/messaging/ask_message.hpp"
-#include "core/base/process/step_label.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "storage/layout/lost_records.hpp"
 
 namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds inquire_every{200};  // and of the holds that are older than this
+constexpr milliseconds inquire_every{200};  // and about the chains that have been here for longer
 
 struct await_commit {};
 struct reply_barrier {
@@ -25,20 +23,19 @@ struct inquire_now {};
 class ask_server : public base_actor {
  public:
   ask_server(caf::actor_config& cfg, const ask_server_dependencies& shared)
-      : base_actor(cfg), shared_(shared), holds_(shared.dispatcher.remote_holds()) {}
+      : base_actor(cfg), shared_(shared), incarnation_(storage::checksum(shared.settings.random_token(), 0) | 1U) {}
 
   caf::behavior make_behavior() override {
     inquire_later();
     return handle([this](const message_batch& b) { receive(b); }, [this](const ask_reply_ptr& r) { on_reply(*r); },
                   [this](await_commit) { shared_.journal.after_durable(this, reply_barrier{next_barrier_++}); },
-                  [this](reply_barrier m) { send_durable_replies(m.number); },
+                  [this](reply_barrier m) { send_durable_replies(m.number); }, [this](const chain_has_conflict& m) { inquire({m.which}); },
                   [this](inquire_now) {
                     will_inquire_ = false;
-                    items_by_shard all;
-                    for (const auto& held : holds_.held_before(shared_.time.steady_ms() - inquire_every.count() + 1))
-                      add_inquiry(all, held);
-                    send(all);
-                    inquire_later();
+                    auto all = shared_.transactions.joined_chains();
+                    if (!all.empty()) inquire_later();
+                    std::erase_if(all, [&](const chain_ptr& c) { return shared_.time.steady_ms() - c->since_ms < inquire_every.count(); });
+                    inquire(all);
                   });
   }
 
@@ -48,9 +45,16 @@ class ask_server : public base_actor {
   using kind = ask_message::kind;
   using items_by_shard = std::map<shard_id, ask_message>;
 
+  struct taken_ask {
+    shard_id from = 0;
+    ask_id id;
+    chain_ptr chain;
+    std::uint16_t context = 0;
+  };
   struct waiting_reply {
     shard_id to = 0;
     ask_message::item item;
+    std::uint64_t sequence = 0;  // it may leave once this record is durable; 0: only after its barrier
     std::uint64_t barrier = 0;
   };
 
@@ -61,74 +65,78 @@ class ask_server : public base_actor {
     for (const auto& item : m.items) {
       if (item.is == kind::ask) take_ask(b.from, item, at_once);
       if (item.is == kind::probe) at_once[b.from].items.push_back(item);
-      if (const auto held = item.is == kind::undo && !awaits_lost_verdicts() ? holds_.take(item.number, b.from, item.ask) : std::nullopt)
-        shared_.dispatcher.undo(held->where, *held->step);
+      if (item.is == kind::abort) shared_.transactions.carry_out(item.chain, std::nullopt);
+      if (item.is == kind::commit) commit(item);
     }
     send(at_once);
   } catch (const decode_error& e) {
     telemetry::log(telemetry::level::error, "cannot read asks from another shard", {{"shard", std::to_string(b.from)}, {"why", e.what()}});
   }
 
-  // An asker forgets a verdict once it is delivered, and then answers an inquiry by an undo.
-  bool awaits_lost_verdicts() { return awaits_lost_verdicts_ = awaits_lost_verdicts_ && storage::has_lost_arrivals(*shared_.store.read()); }
-
-  // An ask at or below the mark has been taken before, or was overtaken. Its asker tries again under a new id, if it still waits.
+  // An ask is carried out once at most. One at or below the mark, or for another incarnation, may have been taken before.
   void take_ask(shard_id from, const ask_message::item& item, items_by_shard& at_once) {
     if (in_progress_.contains({from, item.ask})) return;
-    const auto mark = holds_.raise_mark(from, item.ask);
-    const auto ask_to_retry = [&] { at_once[from].items.push_back({kind::retry, item.ask, mark.epoch}); };
-    if (item.ask <= mark) return ask_to_retry();
+    auto& mark = marks_[from];
+    const auto answer = [&](kind is, std::string body = {}) {
+      at_once[from].items.push_back({is, item.chain, mark.epoch, item.ask, 0, std::move(body)});
+    };
+    if (item.server != incarnation_ || item.ask <= mark) return answer(kind::retry);
+    mark = item.ask;
 
     auto d = std::make_shared<delivery>(shared_.dispatcher, delivery::ask{this, ++last_number_});
     d->acknowledged = true;  // until it is delivered
-    try {
-      decode_ask(item.body, shared_.types, *d);
-    } catch (const decode_error& e) {
-      const ask_reply refusal{.refused = rejection::stopped(std::string("The partner's shard runs another version: ") + e.what() + ".")};
-      return at_once[from].items.push_back({kind::reply, item.ask, 0, encode_reply(refusal, nullptr, shared_.types)});
-    }
     auto& ask = d->as<delivery::ask>();
-    const auto path = process::mix(ask.path, d->to.key.empty() ? d->to.id : storage::checksum(d->to.key, 0));
-    const auto earlier = holds_.with_path(path);
-    if (earlier) add_inquiry(at_once, *earlier);
-    if (earlier || !paths_.insert(path).second) return ask_to_retry();  // it must not overtake the undo of an earlier attempt
-
-    ask.remote = std::make_shared<const storage::remote_asker>(storage::remote_asker{from, item.ask, path, d->from.context, d->from.id});
+    try {
+      const auto head = decode_ask(item.body, shared_.types, *d);
+      ask.chain = shared_.transactions.join(item.chain, head.age, head.root);
+    } catch (const decode_error& e) {
+      const auto why = rejection::stopped(std::string("The partner's shard runs another version: ") + e.what() + ".");
+      return answer(kind::reply, encode_reply({.refused = why}, {}, shared_.types));
+    }
+    if (!ask.chain) return answer(kind::retry);
+    inquire_later();
     d->deadline_ms = shared_.time.steady_ms() + static_cast<std::int64_t>(item.number);
     d->acknowledged = false;
     in_progress_.emplace(from, item.ask);
-    asked_.emplace(ask.number, std::pair(ask.remote, d->to.context));
+    asked_.emplace(ask.number, taken_ask{from, item.ask, ask.chain, d->to.context});
     if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get()) return send_to(bulkhead, std::move(d));
     shared_.dispatcher.deliver(std::move(d));
   }
 
   // Also a refusal waits for a commit: it may depend on records that are not durable, and this node may no longer lead.
   void on_reply(ask_reply& reply) {
-    const auto asked = asked_.extract(reply.ask);
-    if (!asked) return;
-    const auto& [asker, context] = asked.mapped();
-    paths_.erase(asker->path);
-    ask_message::item item{kind::retry, asker->ask};
-    const bool is_starting = reply.refused && reply.refused->kind == rejection_kind::stopped && !shared_.contexts[context].stopped &&
-                             (!shared_.contexts[context].running || shared_.contexts[context].lanes_closed > 0);
-    if (!is_starting) {
-      const auto step = reply.ticket ? reply.ticket->release() : nullptr;
-      if (step) {
-        holds_.add({step->hold_ref(), {step, &*step->held}, shared_.time.steady_ms()});
-        inquire_later();
-      }
-      item = {kind::reply, asker->ask, step ? step->sequence : 0, encoded(reply, step)};
-    }
-    if (replies_.empty() || replies_.back().barrier != next_barrier_) send_to(this, await_commit{});
-    replies_.push_back({asker->shard, std::move(item), next_barrier_});
+    const auto found = asked_.extract(reply.ask);
+    if (!found) return;
+    const auto& [from, id, chain, context] = found.mapped();
+    const auto& status = shared_.contexts[context];
+    const bool is_starting =
+        reply.refused && reply.refused->kind == rejection_kind::stopped && !status.stopped && (!status.running || status.lanes_closed > 0);
+    const bool must_repeat = is_starting || chain->must_repeat;
+    const auto stored =
+        shared_.transactions.leave(*chain, reply.refused ? std::nullopt : std::optional(storage::record_ref{from, id.epoch}));
+    if (must_repeat || !stored) return reply_when_durable(from, {kind::retry, chain->id, 0, id});
+    reply_when_durable(from, {kind::reply, chain->id, 0, id, 0, encoded(reply, stored->all)}, stored->last_appended);
   }
 
-  // A step is often durable a commit earlier than the barrier behind its reply.
+  // Its root sends the verdict again until it is confirmed.
+  void commit(const ask_message::item& item) try {
+    if (shared_.transactions.carry_out(item.chain, storage::record_ref{item.chain.shard, item.number}))
+      reply_when_durable(item.chain.shard, {kind::committed, item.chain});
+  } catch (const std::exception& e) {
+    telemetry::log(telemetry::level::error, "a step of a committed chain cannot be recorded, and is retried", {{"error", e.what()}});
+  }
+
+  void reply_when_durable(shard_id to, ask_message::item item, std::uint64_t sequence = 0) {
+    if (replies_.empty() || replies_.back().barrier != next_barrier_) send_to(this, await_commit{});
+    replies_.push_back({to, std::move(item), sequence, next_barrier_});
+  }
+
+  // An intent is often durable a commit earlier than the barrier behind its reply.
   void send_durable_replies(std::uint64_t barrier) {
     const auto durable = shared_.journal.durable();
     items_by_shard all;
     replies_.remove_if([&](waiting_reply& r) {
-      if (r.barrier > barrier && (r.item.number == 0 || r.item.number >= durable)) return false;
+      if (r.barrier > barrier && (r.sequence == 0 || r.sequence >= durable)) return false;
       in_progress_.erase({r.to, r.item.ask});
       all[r.to].items.push_back(std::move(r.item));
       return true;
@@ -136,39 +144,40 @@ class ask_server : public base_actor {
     send(all);
   }
 
-  std::string encoded(const ask_reply& reply, const storage::record_ptr& step) const try {
-    return encode_reply(reply, step ? &*step->held : nullptr, shared_.types);
+  std::string encoded(const ask_reply& reply, const std::set<storage::record_ref>& intents) const try {
+    return encode_reply(reply, intents, shared_.types);
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a reply cannot be sent to another shard", {{"error", e.what()}});
-    return encode_reply({.refused = rejection::failed("A partner failed to handle the request.")}, nullptr, shared_.types);
+    return encode_reply({.refused = rejection::failed("A partner failed to handle the request.")}, intents, shared_.types);
   }
 
-  static void add_inquiry(items_by_shard& to, const remote_holds::entry& held) {
-    to[held.step->asker->shard].items.push_back({kind::inquiry, held.step->asker->ask, held.where.id.sequence});
+  void inquire(const std::vector<chain_ptr>& chains) const {
+    items_by_shard all;
+    for (const auto& c : chains) all[c->id.shard].items.push_back({kind::inquiry, c->id, c->conflicts});
+    send(all);
   }
 
   void inquire_later() {
-    if (will_inquire_ || !holds_.holds_any()) return;
-    will_inquire_ = true;
-    send_after(this, inquire_every, inquire_now{});
+    if (!std::exchange(will_inquire_, true)) send_after(this, inquire_every, inquire_now{});
   }
 
   void send(items_by_shard& all) const {
     for (auto& [to, m] : all) {
       m.next_sequence = shared_.journal.durable();
+      for (auto& item : m.items) item.server = incarnation_;
       shared_.send_to_shard({shared_.settings.place.shard, to, ask_message::to_client, {}, m.encode()});
     }
   }
 
   const ask_server_dependencies shared_;
-  remote_holds& holds_;
+  const std::uint64_t incarnation_;
+  std::map<shard_id, ask_id> marks_;  // the highest ask taken
   std::uint64_t last_number_ = 0;
-  std::map<std::uint64_t, std::pair<std::shared_ptr<const storage::remote_asker>, std::uint16_t>> asked_;  // with the partner's context
-  std::set<std::uint64_t> paths_;                                                                          // of those
-  std::set<std::pair<shard_id, storage::ask_id>> in_progress_;  // likewise, and until their replies have left
+  std::map<std::uint64_t, taken_ask> asked_;
+  std::set<std::pair<shard_id, ask_id>> in_progress_;  // likewise, and until their replies have left
   std::list<waiting_reply> replies_;
   std::uint64_t next_barrier_ = 0;
-  bool will_inquire_ = false, awaits_lost_verdicts_ = true;
+  bool will_inquire_ = false;
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Takes the asks of other shards, passes them to the bulkheads, and replies once the partners' steps are durable (docs/adr/0137). It never
-// ends a hold by itself: it asks the asker's shard about those that wait.
+// Takes the asks of other shards, passes them to the bulkheads, replies once the intents are durable, and carries out the verdicts
+// (docs/adr/0001). It never ends a chain by itself: it asks the root's shard about those that stay.
 #pragma once
 
 #include <functional>
@@ -8,20 +8,20 @@
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
+#include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
 
 struct ask_server_dependencies {
-  const system_declaration& system;
   const type_catalog& types;
   const runtime_settings& settings;
   const clock& time;
   actors::journal& journal;
   const std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
+  transaction_manager& transactions;
   actors::directory& directory;
   const std::function<void(const message_batch&)>& send_to_shard;
-  const storage::store& store;
 };
 
 /// `parent` monitors it.

@@ -82,7 +82,7 @@ class relay : public base_actor {
          there && at->key().starts_with(prefix) && next.refs.size() < batch_messages_max && messages.size() < batch_bytes_max;
          there = at->next()) {
       next.refs.push_back(storage::parse_outbox_key(at->key(), shared_.types));
-      messages.append(at->value().substr(1));  // skips the tag that distinguishes holds
+      messages.append(at->value().substr(1));  // skips the tag that distinguishes open records
     }
     if (next.refs.empty()) return std::nullopt;
     next.what.last = next.refs.back().id;
@@ -94,18 +94,9 @@ class relay : public base_actor {
     const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
     consumption->consumed = std::move(under_way_->refs);
     if (!shared_.journal.append({.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true})) return quit();
-    release_claims(under_way_->what);
     taken_ = r.last;
     under_way_.reset();
     send_next();
-  }
-
-  // The other shard has ended the holds that these verdicts name.
-  void release_claims(const message_batch& received) const {
-    if (!shared_.holds.claims_any()) return;
-    for (wire::reader in(received.messages); !in.done();)
-      if (const auto m = storage::decode_message(in, shared_.types); const auto* const v = m.payload.as<verdict>())
-        shared_.holds.release({to_, v->sequence()});
   }
 
   const relay_dependencies shared_;

@@ -8,7 +8,6 @@
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/remote_holds.hpp"
 #include "actors/settings.hpp"
 #include "storage/store.hpp"
 
@@ -22,7 +21,6 @@ struct relay_dependencies {
   record_clock& records;
   const std::function<void(const message_batch&)>& send_to_shard;
   actors::directory& directory;
-  remote_holds& holds;
 };
 
 /// `parent` monitors it.

@@ -18,7 +18,7 @@ std::int64_t age_ms(const services& shared, std::int64_t since_us) {
 }
 
 json json_of(const services& shared, const actor_survey::actor& a, const std::vector<process::stuck_step>& stuck, bool lists_messages) {
-  constexpr std::array<std::string_view, std::variant_size_v<delivery::any_kind>> kinds{"request", "ask", "message", "undo"};
+  constexpr std::array<std::string_view, std::variant_size_v<delivery::any_kind>> kinds{"request", "ask", "message"};
   const auto name = aggregate_name(shared.system.contexts[a.where.context].name, a.id);
   const bool is_stuck = std::ranges::any_of(stuck, [&](const auto& s) { return !s.is_abandoned && s.subject() == name; });
   json j{{"aggregate", name},
@@ -36,7 +36,7 @@ json json_of(const services& shared, const actor_survey::actor& a, const std::ve
   return j;
 }
 
-json report_of(const services& shared, const actor_filter& filter, std::vector<actor_survey::part> parts,
+json report_of(services& shared, const actor_filter& filter, std::vector<actor_survey::part> parts,
                const std::vector<process::stuck_step>& stuck) {
   json report{{"actors", json::array()}, {"contexts", json::array()}, {"stuck", stuck}};
   std::vector<actor_survey::actor> worst;
@@ -48,7 +48,15 @@ json report_of(const services& shared, const actor_filter& filter, std::vector<a
     active += p.active;
   }
   actor_survey::keep_worst(worst);
-  for (const auto& a : worst) report["actors"].push_back(json_of(shared, a, stuck, filter.id != 0));
+  const auto holds = shared.transactions.holds();
+  for (const auto& a : worst) {
+    auto& j = report["actors"].emplace_back(json_of(shared, a, stuck, filter.id != 0));
+    const auto is_awaited = [&](const auto& h) { return h.waiting > 0 && h.subject.context == a.where.context && h.subject.id == a.id; };
+    const auto hold = std::ranges::find_if(holds, is_awaited);
+    if (hold == holds.end()) continue;
+    if (j["state"] == "queued") j["state"] = "waiting";
+    j["heldBy"] = aggregate_name(shared.system.contexts[hold->by->root.context].name, hold->by->root.id);
+  }
   report["more"] = active - worst.size();
   for (const auto& c : shared.system.contexts)
     if (c.resource && filter.context.value_or(c.index) == c.index && is_shown(shared, c))

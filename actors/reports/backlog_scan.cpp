@@ -16,7 +16,6 @@ std::string_view backlog_kind_of(const system_declaration& system, const storage
 }
 
 failed_attempts::entry failures_of(const services& shared, const storage::outbox_ref& ref) {
-  if (const auto undo = shared.undos.find(ref)) return {undo->tries, undo->last_error, undo->next_attempt_ms};
   return shared.failed.find(ref).value_or(failed_attempts::entry{});
 }
 
@@ -37,7 +36,7 @@ void backlog_scan::messages(backlog of, const message_visitor& visit) const {
     const auto ref = storage::parse_outbox_key(at->key(), shared_.types);
     const bool has_calls = ref.is_call() && shared_.system.contexts[ref.where.context].service;
     bool wants_lane = filter_.context.value_or(ref.where.context) == ref.where.context && (of != backlog::calls || has_calls);
-    if (wants_lane && !is_hold(ref) && matches_id(ref.id)) {
+    if (wants_lane && !ref.is_open_record() && matches_id(ref.id)) {
       auto m = decode_waiting(at->value(), shared_.types);
       m.ref = ref;
       if ((of != backlog::calls || m.call) && matches_waiting(m))

@@ -11,7 +11,7 @@ namespace crema::actors {
 
 /// One of backlog_kinds.
 std::string_view backlog_kind_of(const system_declaration& system, const storage::stored_message& m, storage::dead_letter_kind was = {});
-/// The failed attempts of a message or an undo in this run of the node.
+/// The failed attempts of a message in this run of the node.
 failed_attempts::entry failures_of(const services& shared, const storage::outbox_ref& ref);
 
 /// A visitor returns whether it wants more.

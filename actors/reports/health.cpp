@@ -68,17 +68,6 @@ void add_strategy(json& to, const std::vector<std::int64_t>& failures_ms, const 
   to["restartsInPeriod"] = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
 }
 
-// Describes a failing undo. Its start time comes from the step's record.
-json undo_of(const pending_undos::entry& e, const services& shared) {
-  json j{{"aggregate", shared.system.contexts[e.subject.context].name + "/" + std::to_string(e.subject.id)},
-         {"undo", e.command},
-         {"tries", e.tries},
-         {"lastError", e.last_error}};
-  if (e.next_attempt_ms > 0) j["nextTryInMs"] = std::max<std::int64_t>(0, e.next_attempt_ms - shared.time.steady_ms());
-  if (const auto step = storage::read_record(*shared.store.read(), e.ref.id.sequence, shared.types)) j["since"] = to_iso_text(step->at);
-  return j;
-}
-
 // The registry's paths are those of the fault targets, which do not show that the bulkhead is the parent of the partitions.
 json children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board, const services& shared) {
   constexpr std::string_view partition = "partition-";
@@ -180,11 +169,9 @@ struct recent_traffic {
   std::map<const record_type*, double> events;
 
   void add(const storage::journal_record& r, double rate) {
-    if (!r.compensating)
-      for (const auto& event : r.events) events[&event.type()] += rate;
+    for (const auto& event : r.events) events[&event.type()] += rate;
     if (r.arrived_from) return;  // the sender's shard counts them
     for (const auto& m : r.messages) {
-      if (m.payload.as<verdict>() != nullptr) continue;
       const auto* const kind = m.payload.as<notification>() != nullptr ? "notifications" : m.call ? "calls" : "messages";
       sent[{m.from.context, m.to.context, kind}] += rate;
     }
@@ -326,8 +313,7 @@ json health_report(const services& shared, const guarded_clock& time, bool recov
     room["shortage"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
   return {{"journal", journal_health(shared.journal)},
           {"storage", room},
-          {"recovery", {{"status", recovered ? "UP" : "DOWN"}, {"pendingUndos", shared.dispatcher.compensations()}}},
-          {"undos", {{"status", shared.undos.stuck() > 0 ? "DOWN" : "UP"}, {"failing", shared.undos.stuck()}}},
+          {"recovery", {{"status", recovered ? "UP" : "DOWN"}}},
           {"outbox", outbox_health(shared)},
           {"notifications", notifications_health(shared)},
           {"clock", clock_health(shared, time)},
@@ -369,8 +355,6 @@ json circuit_breakers_report(const services& shared) {
 json supervisors_report(const services& shared) {
   const auto board = shared.board.all();
   const auto now = shared.time.steady_ms();
-  constexpr std::size_t undos_listed_max = 100;
-  const auto failing = shared.undos.failing(undos_listed_max);
   json tree{{"name", "root"}, {"children", json::array()}};
   add_strategy(tree, shared.board.failures_of(""), shared.settings, now);
   for (const auto& [path, e] : board) {
@@ -385,10 +369,6 @@ json supervisors_report(const services& shared) {
       child["mailbox"] = s.mailbox.load();
       child["entityAndChildRestarts"] = s.restarts.load();
       child["children"] = children_of(*c, board, shared);
-      json undos = json::array();
-      for (const auto& undo : failing)
-        if (undo.subject.context == c->index) undos.push_back(undo_of(undo, shared));
-      if (!undos.empty()) child["undos"] = std::move(undos);
     }
     tree["children"].push_back(std::move(child));
   }

@@ -72,7 +72,6 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
       [duties = std::move(duties), monitor = std::make_shared<telemetry::duty_monitor>(shared.metrics)] { monitor->update(duties()); });
   gauge("crema_active_aggregates", "Aggregates in memory", value_of(shared.active));
   gauge("crema_journal_queue", "Steps waiting for the journal", [&shared] { return shared.journal.depth(); });
-  gauge("crema_undos_failing", "Undos that failed repeatedly and are being retried", [&shared] { return shared.undos.stuck(); });
   gauge("crema_requests_in_flight", "Requests being handled", value_of(shared.requests.in_flight));
   gauge("crema_requests_queued", "Requests in the admission queue", value_of(shared.requests.queued));
   const auto usage = std::make_shared<storage::store_usage>();  // read once for all samplers: it asks the file system

@@ -69,7 +69,7 @@ nlohmann::json books_report(services& shared);
 /// Returns the function to call before each scrape. It sets the metrics that are cheaper to sample than to maintain.
 std::function<void()> metrics_sampler(services& shared, const guarded_clock& time, std::function<std::vector<telemetry::duty>()> duties);
 
-nlohmann::json holds_report(services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context);
+nlohmann::json holds_report(services& shared, std::optional<std::uint16_t> context);
 nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
 nlohmann::json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
 nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);

@@ -124,7 +124,6 @@ class tree_writer {
       j["previousTraceId"] = trace_id_text(*s.previous_trace);
       j["traceId"] = trace_id_text(*s.sender);
     }
-    if (s.undone) j["undone"] = true;
     if (s.queued) j["queuedMs"] = s.queued->ms * 1000;
     if (s.record) {
       j["sequence"] = offset_of(s.record->sequence, s.shard);
@@ -141,7 +140,6 @@ class tree_writer {
       add_failed_notifications(j, s);
     else
       key = add_delivery(j, s);
-    if (s.record && s.record->held && s.shard == shared_.settings.place.shard) add_failing_undo(j, s.record->hold_ref());
     json recorded = json::array();
     for (const auto& next : s.steps) recorded.push_back(write(next));
     // After the recorded steps have taken their marks.
@@ -199,7 +197,7 @@ class tree_writer {
     if (!marks.empty()) j["marks"] = std::move(marks);
   }
 
-  // The asks that have marks but no confirmed record, of any attempt of this delivery. `recorded` is the attempt that succeeded.
+  // The asks that have marks but no record, of any attempt of this delivery. `recorded` is the attempt that succeeded.
   json unrecorded_asks(const delivery_key& of, const span_id& recorded = {}) {
     const auto& all = spans_of(of.sender);
     std::set<span_id> attempts{recorded};
@@ -278,15 +276,7 @@ class tree_writer {
       append_principal_json(text, r.principal);
       j["principal"] = json::parse(text);
     }
-    if (r.compensating) j["compensating"] = true;
     if (r.dead_lettered) j["deadLetter"] = {{"id", offset_of(r.sequence, s.shard)}, {"attempts", r.dead_lettered->attempts}};
-  }
-
-  void add_failing_undo(json& j, const storage::outbox_ref& ref) const {
-    const auto undo = shared_.undos.find(ref);
-    if (!undo || undo->tries == 0) return;
-    j["notes"].push_back("its undo (" + undo->command + ") failed " + std::to_string(undo->tries) +
-                         " times and is being retried: " + undo->last_error);
   }
 
   std::string subject_of(const causal_step& s) const {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <span>
 #include <tuple>
 
 #include "actors/reports/backlog_scan.hpp"
@@ -22,22 +23,10 @@ namespace {
 constexpr std::size_t listed_max = 100;
 
 /// In report order: problems first.
-enum class reason : std::uint8_t {
-  failing,
-  context_stopped,
-  paused,
-  circuit_open,
-  queued,
-  in_transit,
-  other_shard,
-  caller_in_progress,
-  not_due
-};
+enum class reason : std::uint8_t { failing, context_stopped, paused, circuit_open, queued, in_transit, not_due };
 
 std::string_view name_of(reason r) noexcept {
-  constexpr std::string_view names[] = {
-      "failing", "context stopped", "paused", "circuit open", "queued", "in transit", "waiting for another shard", "caller in progress",
-      "not due"};
+  constexpr std::string_view names[] = {"failing", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"};
   return names[static_cast<std::size_t>(r)];
 }
 
@@ -45,8 +34,7 @@ struct waiting {
   reason why = reason::in_transit;
   storage::outbox_ref ref;
   failed_attempts::entry failed = {};
-  pending_holds::step step = {};         // of a hold
-  stored_message_ptr message = nullptr;  // set unless it is a hold
+  stored_message_ptr message = nullptr;
 };
 
 bool goes_first(const waiting& a, const waiting& b) { return std::tie(a.why, a.ref.id) < std::tie(b.why, b.ref.id); }
@@ -118,7 +106,7 @@ class lister {
         ++matches;
         if (all.size() == listed_max) return scans_all;
         // A timer that is due counts as a message: if it remains, it is stuck.
-        all.push_back({m->due_ms > shared_.time.wall().ms ? reason::not_due : reason::in_transit, m->ref, {}, {}, m});
+        all.push_back({m->due_ms > shared_.time.wall().ms ? reason::not_due : reason::in_transit, m->ref, {}, m});
         return true;
       });
     if (!scans_all && all.size() == listed_max) matches = std::max(matches, count(of, filter.context));
@@ -151,19 +139,6 @@ class lister {
     return j;
   }
 
-  /// Null: it is not on disk yet.
-  json shown_hold(const waiting& w) const {
-    const auto record = storage::read_record(now_, w.ref.id.sequence, shared_.types);
-    if (!record || !record->held) return {};
-    auto j = common_fields(w);
-    j["aggregate"] = aggregate(w.step.whose.context, w.step.whose.id);
-    if (w.step.asker.id != 0) j["asker"] = aggregate(w.step.asker.context, w.step.asker.id);
-    if (record->held->asker) j["askerShard"] = record->held->asker->shard;
-    if (record->held->undo) j["undo"] = record->held->undo.type().name;
-    j["since"] = to_iso_text(record->at);
-    return j;
-  }
-
  private:
   reason reason_of_call(const waiting& w) const {
     const auto& status = shared_.contexts[w.ref.where.context];
@@ -182,7 +157,7 @@ class lister {
 
   json common_fields(const waiting& w) const {
     json j{{"state", name_of(w.why)}};
-    if (w.message) j["id"] = entry_id_of(shared_.settings.place, w.ref.id.sequence, w.ref.id.index).text();
+    j["id"] = entry_id_of(shared_.settings.place, w.ref.id.sequence, w.ref.id.index).text();
     if (w.why != reason::failing) return j;
     j["tries"] = w.failed.tries;
     j["lastError"] = w.failed.last_error;
@@ -227,21 +202,23 @@ json json_of(const services& shared, std::uint64_t id, const storage::dead_lette
 
 }  // namespace
 
-json holds_report(services& shared, const storage::snapshot& now, std::optional<std::uint16_t> context) {
-  const lister list(shared, now);
-  std::vector<waiting> all;
-  for (const auto& step : shared.holds.all()) {
-    if (context && step.whose.context != *context) continue;
-    const bool undone = shared.undos.find(step.ref).has_value();
-    all.push_back(undone ? list.look_at(step.ref) : waiting{step.is_remote ? reason::other_shard : reason::caller_in_progress, step.ref});
-    all.back().step = step;
-  }
-  const auto open = all.size();
-  choose(all);
+json holds_report(services& shared, std::optional<std::uint16_t> context) {
+  auto all = shared.transactions.holds();
+  std::erase_if(all, [&](const auto& h) { return context && h.subject.context != *context; });
+  std::ranges::sort(all, {}, [](const auto& h) { return std::tuple(h.since, h.by->id, h.subject.context, h.subject.id); });
+  const auto name = [&](const storage::address& a) { return aggregate_name(shared.system.contexts[a.context].name, a.id); };
   json rows = json::array();
-  for (const auto& w : all)
-    if (auto row = list.shown_hold(w); !row.is_null()) rows.push_back(std::move(row));
-  return {{"holds", std::move(rows)}, {"more", open - all.size()}};
+  for (const auto& h : std::span(all).first(std::min(all.size(), listed_max))) {
+    const bool is_remote = h.by->id.shard != shared.settings.place.shard;
+    auto& row = rows.emplace_back(json{{"aggregate", name(h.subject)},
+                                       {"state", is_remote ? "waiting for another shard" : "chain in progress"},
+                                       {"root", name(h.by->root)},
+                                       {"since", to_iso_text(h.since)},
+                                       {"waiting", h.waiting}});
+    if (is_remote) row["rootShard"] = h.by->id.shard;
+    if (h.oldest_waiter) row["oldestWaiter"] = name(h.oldest_waiter->root);
+  }
+  return {{"holds", rows}, {"more", all.size() - rows.size()}};
 }
 
 json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
@@ -274,7 +251,7 @@ bool has_lost_its_key(const services& shared, const storage::dead_letter& letter
 // Replaying a request or an ask may duplicate an effect, because its caller may have retried it since.
 std::optional<std::string> why_not_replayable(const services& shared, std::uint64_t id, const storage::dead_letter& letter) {
   if (letter.was == storage::dead_letter_kind::message) return std::nullopt;
-  if (letter.was == storage::dead_letter_kind::ask) return "it is an ask; its caller already has a reply, and its chain was undone.";
+  if (letter.was == storage::dead_letter_kind::ask) return "it is an ask; its caller already has a reply, and its chain has failed.";
   if (!letter.idempotency) return "it is a request without an Idempotency-Key, so its caller may already have retried it.";
   const auto now = shared.store.read();
   if (shared.ages.has_expired(letter.at, id) || storage::key_may_be_forgotten(*now, id))

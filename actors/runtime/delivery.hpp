@@ -2,8 +2,10 @@
 // rejects an unanswered ask. Any actor can therefore be killed at any time.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <caf/actor.hpp>
+#include <compare>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -21,6 +23,15 @@
 namespace crema::actors {
 
 class message_dispatcher;
+struct chain;
+
+/// When a command first began its chain, or first waited. It stays when the chain runs again. In a conflict, the older one goes first.
+struct chain_age {
+  std::int64_t began_ms = 0;  ///< wall clock
+  std::uint64_t number = 0;   ///< 0: it has none yet
+  shard_id shard = 0;
+  friend auto operator<=>(const chain_age&, const chain_age&) = default;
+};
 
 struct delivery {
   /// From the system facade.
@@ -38,15 +49,15 @@ struct delivery {
   struct ask {
     caf::actor reply_to = {};
     std::uint64_t number = 0;  ///< identifies the reply at reply_to
-    std::uint64_t chain = 0;   ///< shared by all asks of one step
-    value undo_command = {};
-    bool continues_work = false;  ///< an earlier step has already been done for it, so it is served before new work
-    std::uint64_t origin = 0;     ///< the identity() of the request or message that began the chain
-    std::uint64_t path = 0;       ///< see storage::remote_asker
+    std::shared_ptr<actors::chain> chain = {};
+    std::uint64_t asker_span = 0;  ///< see storage::journal_record::asker_span
+    bool continues_work = false;   ///< an earlier step has already been done for it, so it is served before new work
+    std::uint64_t origin = 0;      ///< the identity() of the request or message that began the chain
     /// Shared with the bulkhead: since when the receiver itself has been at work on it, on the steady clock. 0 while it waits behind other
     /// deliveries, or for the receiver's own partners.
     std::shared_ptr<std::atomic<std::int64_t>> own_time_since_us = {};
-    std::shared_ptr<const storage::remote_asker> remote = {};  ///< null: the asker lives in this shard
+    std::shared_ptr<std::atomic<bool>> has_arrived = {};  ///< shared with the duplicate that a fault has made
+    bool has_asked = false;  ///< its receiver has asked others for it, so it must not be handled again in this attempt
   };
   /// Durable: consumed by the receiver's record.
   struct message {
@@ -54,13 +65,7 @@ struct delivery {
     bool is_external_fact = false;
     bool is_named_timer = false;
   };
-  /// Durable: reverts a step that an asker did not confirm.
-  struct undo {
-    storage::outbox_ref ref;
-    bool is_remote = false;                              ///< its asker lives in another shard, so no start of its lane reads it from disk
-    std::vector<storage::stored_message> discards = {};  ///< for its record: see storage::discards_of()
-  };
-  using any_kind = std::variant<request, ask, message, undo>;
+  using any_kind = std::variant<request, ask, message>;
 
   delivery(message_dispatcher& by, any_kind of) : dispatcher(&by), kind(std::move(of)) {}
   delivery(delivery&&) = default;
@@ -82,11 +87,16 @@ struct delivery {
   }
 
   /// Whether it is redelivered until it is consumed. Any other delivery has a waiting caller.
-  bool is_durable() const noexcept { return is<message>() || is<undo>(); }
+  bool is_durable() const noexcept { return is<message>(); }
   /// Its position in the outbox. Requires is_durable().
-  const storage::outbox_ref& ref() const noexcept { return is<undo>() ? as<undo>().ref : as<message>().ref; }
+  const storage::outbox_ref& ref() const noexcept { return as<message>().ref; }
   bool is_external_fact() const noexcept { return is<message>() && as<message>().is_external_fact; }
   bool is_named_timer() const noexcept { return is<message>() && as<message>().is_named_timer; }
+  /// Of an ask; else null.
+  const std::shared_ptr<actors::chain>& chain() const noexcept {
+    static const std::shared_ptr<actors::chain> none;
+    return is<ask>() ? as<ask>().chain : none;
+  }
   bool is_replay() const noexcept { return is<request>() && as<request>().replays != 0; }
   std::optional<idempotency_key> idempotency() const { return is<request>() ? as<request>().idempotency : std::nullopt; }
   /// Whether nobody waits for it any more. Ask only after it has waited in a queue: see caller::has_gone().
@@ -113,25 +123,27 @@ struct delivery {
   std::uint32_t attempts = 0;  ///< how often its handler failed
   std::uint64_t epoch = 0;     ///< the epoch in which its partition accepted it; 0: not yet
   storage::address to, from;
-  value payload;  ///< empty for an undo that only consumes the hold
+  value payload;
   std::uint64_t causation = 0;
   storage::address correlation;
   trace_context trace;
   crema::principal principal;
-  bool compensating = false;
   std::int64_t deadline_ms = 0;             ///< steady clock; 0: none
   std::int64_t sent_us = 0;                 ///< steady clock
   std::uint64_t depends_on = 0;             ///< the response waits until this record is durable
   std::vector<storage::record_ref> causes;  ///< what its partners have told it, for its record
-  bool may_be_duplicate = false;            ///< a fault may have duplicated it, so the receiver deduplicates
-  std::shared_ptr<const caller> client;     ///< of a request and its first asks, if known
-  bool marked = false;                      ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
+  chain_age age;
+  std::array<std::uint8_t, 8> span_id{};  ///< of its handling
+  std::int64_t began_us = 0;              ///< likewise; steady clock
+  bool may_be_duplicate = false;          ///< a fault may have duplicated it, so the receiver deduplicates
+  std::shared_ptr<const caller> client;   ///< of a request and its first asks, if known
+  bool marked = false;                    ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
 };
 using delivery_ptr = std::shared_ptr<delivery>;
 /// See delivery::identity().
 std::uint64_t identity_of_request(const std::optional<idempotency_key>& key, const trace_context& trace) noexcept;
-/// The command's name, for spans and logs. An undo may have none.
-inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view("undo"); }
+/// The command's name, for spans and logs.
+inline std::string_view command_name(const value& command) noexcept { return command ? command.type().name : std::string_view(); }
 /// Copies the members that identify the conversation, which deliveries, stored messages and records share.
 template <class To, class From>
 void copy_origin(To& to, const From& from) {
@@ -146,7 +158,6 @@ void copy_message(To& copy, const From& original) {
   copy.to = original.to;
   copy.from = original.from;
   copy.payload = original.payload;
-  copy.compensating = original.compensating;
   copy_origin(copy, original);
 }
 /// `where`: the receiver's lane.

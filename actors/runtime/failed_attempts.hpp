@@ -13,7 +13,7 @@
 
 namespace crema::actors {
 
-/// The last failure of each unconsumed durable message. Used only for management reports. Undos are in pending_undos.
+/// The last failure of each unconsumed durable message. Used only for management reports.
 /// One per node; thread-safe.
 class failed_attempts {
  public:

@@ -7,22 +7,8 @@ namespace crema::actors {
 
 storage::stored_message decode_waiting(std::string_view stored, const type_catalog& types) {
   wire::reader in(stored);
-  if (in.byte() != 0) throw decode_error("expected a message, but found a step");
+  if (in.byte() != 0) throw decode_error("expected a message, but found an open record");
   return storage::decode_message(in, types);
-}
-
-std::vector<inbox::left_step> inbox::left_steps(const storage::snapshot& s, const type_catalog& types) const {
-  std::vector<left_step> found;
-  const auto prefix = storage::lane_prefix(where_, types);
-  const auto at = storage::open_lane(s, prefix);
-  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
-    const auto ref = storage::parse_outbox_key(at->key(), types);
-    if (ref.id.sequence >= first_sequence_) break;  // a hold of this run is resolved by its ticket
-    if (!is_hold(ref)) continue;
-    auto step = storage::decode_hold(at->value().substr(1), types);  // skips the tag that marks a hold
-    if (!step.asker) found.push_back({ref, std::move(step)});
-  }
-  return found;
 }
 
 std::vector<storage::stored_message> inbox::read(const storage::snapshot& s, const type_catalog& types, std::size_t limit) {
@@ -34,7 +20,7 @@ std::vector<storage::stored_message> inbox::read(const storage::snapshot& s, con
     const auto ref = storage::parse_outbox_key(at->key(), types);
     if (ref.id.sequence > barrier_) break;
     read_up_to_ = at->key();
-    if (is_hold(ref)) continue;
+    if (ref.is_open_record()) continue;
     found.push_back(decode_waiting(at->value(), types));
     found.back().ref = ref;
   }

@@ -17,15 +17,12 @@
 
 namespace crema::actors {
 
-/// Decodes a value of the outbox or timers table. Throws decode_error if it is malformed or a hold.
+/// Decodes a value of the outbox or timers table. Throws decode_error if it is malformed or an open record.
 storage::stored_message decode_waiting(std::string_view stored, const type_catalog& types);
-/// Messages of a record count from 1.
-inline bool is_hold(const storage::outbox_ref& ref) noexcept { return ref.id.index == 0; }
 
 class inbox {
  public:
-  /// `first_sequence`: where this run of the node began. Holds from before it have no asker left and are handed out to be undone.
-  inbox(storage::lane where, std::uint64_t first_sequence) : where_(where), first_sequence_(first_sequence) {}
+  explicit inbox(storage::lane where) : where_(where) {}
 
   enum class phase : std::uint8_t { closed, needs_barrier, reading, live };
   phase state() const noexcept { return phase_; }
@@ -55,19 +52,11 @@ class inbox {
   /// After the read: whether this stashed message was also read from disk.
   bool was_read(const storage::outbox_ref& ref) const noexcept { return ref.id.sequence <= barrier_; }
 
-  struct left_step {
-    storage::outbox_ref ref;
-    storage::hold held;
-  };
-  /// Steps of an earlier run that nobody confirmed: to be undone before any request or ask is handled. Not those for an asker in
-  /// another shard, which may have confirmed them.
-  std::vector<left_step> left_steps(const storage::snapshot& s, const type_catalog& types) const;
   /// The next messages on disk. Empty: the reading is done, and the inbox is live or needs a further barrier.
   std::vector<storage::stored_message> read(const storage::snapshot& s, const type_catalog& types, std::size_t limit);
 
  private:
   storage::lane where_;
-  std::uint64_t first_sequence_;
   phase phase_ = phase::closed;
   std::uint64_t barrier_ = 0;
   std::string read_up_to_;  // key of the last entry handed out

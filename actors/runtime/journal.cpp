@@ -32,41 +32,73 @@ journal::journal(storage::store& store, const system_declaration& system, const 
 journal::~journal() { stop(); }
 
 std::shared_ptr<const storage::journal_record> journal::append(append_request&& request) {
-  const bool has_record = request.record != nullptr;
-  auto record = has_record ? std::move(request.record) : std::make_shared<storage::journal_record>();
-  if (has_record) storage::encode_body(*record, request.derived.body, log_.types());
+  if (request.record) storage::encode_body(*request.record, request.derived.body, log_.types());
+  auto record = request.record ? request.record : std::make_shared<storage::journal_record>();
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);
-    if (stopping_ || failed_) return nullptr;
-    if (request.guard) {
-      const auto at = epochs_.find(request.guard->where);
-      if (at != epochs_.end() && at->second != request.guard->epoch) return nullptr;
-    }
-    if (has_record) next_sequence_ = std::max(next_sequence_, std::max(floor_, request.not_before));
-    record->sequence = has_record ? next_sequence_ : next_sequence_ - 1;
-    if (has_record) {
-      next_sequence_ += record->width();
-      std::uint32_t index = 0;
-      for (auto& m : record->messages) {
-        m.ref.id = {record->sequence, ++index};
-        if (m.causation == 0) m.causation = record->sequence;
-      }
-      if (record->held)
-        for (auto& m : record->held->messages)
-          if (m.causation == 0) m.causation = record->sequence;
-      request.derived.record = record;
-    }
-    for (auto& tell : request.on_durable) queue_.waiters.push_back({queue_.steps.size(), std::move(tell), request.deferrable});
-    queue_.steps.push_back(std::move(request.derived));
-    depth_.store(queue_.steps.size(), std::memory_order_relaxed);
-    const bool first = !std::exchange(waits_, true), was_urgent = urgent_;
-    urgent_ = urgent_ || !request.deferrable || queue_.steps.size() >= undivided;
-    if (first) defer_until_ = std::chrono::steady_clock::now() + settings_.linger;
-    wake = (first || urgent_ != was_urgent) && std::exchange(sleeps_, false);
+    if (is_refused(request)) return nullptr;
+    record->sequence = request.record ? std::max({next_sequence_, floor_, request.not_before}) : next_sequence_ - 1;
+    wake = enqueue(request);
   }
   if (wake) wake_();
   return record;
+}
+
+// The records name each other's sequences, so they are encoded under the lock.
+bool journal::append_all(std::span<append_request* const> requests) {
+  if (requests.size() == 1) return append(std::move(*requests.front())) != nullptr;
+  bool wake = false;
+  {
+    const std::lock_guard lock(mutex_);
+    if (std::ranges::any_of(requests, [this](const auto* request) { return is_refused(*request); })) return false;
+    link(requests);
+    for (auto* const request : requests) {
+      request->derived.body.clear();
+      storage::encode_body(*request->record, request->derived.body, log_.types());
+    }
+    for (auto* const request : requests) wake = enqueue(*request) || wake;
+  }
+  if (wake) wake_();
+  return true;
+}
+
+bool journal::is_refused(const append_request& request) const {
+  const auto at = request.guard ? epochs_.find(request.guard->where) : epochs_.end();
+  return stopping_ || failed_ || (at != epochs_.end() && at->second != request.guard->epoch);
+}
+
+void journal::link(std::span<append_request* const> requests) const {
+  auto& root = *requests.front()->record;
+  auto sequence = std::max({next_sequence_, floor_, requests.front()->not_before});
+  root.partners.reserve(root.partners.size() + requests.size() - 1);
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    auto& r = *requests[i]->record;
+    r.sequence = std::exchange(sequence, sequence + r.width());
+    for (const auto* const earlier : requests.first(i))
+      if (r.writes_row() && earlier->record->writes_row() && earlier->record->subject == r.subject) r.previous = earlier->record->sequence;
+    if (root.is_asked() || !r.is_asked()) continue;
+    r.root = {settings_.place.shard, root.sequence};
+    root.partners.push_back({settings_.place.shard, r.sequence});
+  }
+}
+
+bool journal::enqueue(append_request& request) {
+  if (const auto& r = request.record) {
+    next_sequence_ = r->sequence + r->width();
+    for (std::uint32_t index = 0; auto& m : r->messages) {
+      m.ref.id = {r->sequence, ++index};
+      if (m.causation == 0) m.causation = r->sequence;
+    }
+    request.derived.record = r;
+  }
+  for (auto& tell : request.on_durable) queue_.waiters.push_back({queue_.steps.size(), std::move(tell), request.deferrable});
+  queue_.steps.push_back(std::move(request.derived));
+  depth_.store(queue_.steps.size(), std::memory_order_relaxed);
+  const bool first = !std::exchange(waits_, true), was_urgent = urgent_;
+  urgent_ = urgent_ || !request.deferrable || queue_.steps.size() >= undivided;
+  if (first) defer_until_ = std::chrono::steady_clock::now() + settings_.linger;
+  return (first || urgent_ != was_urgent) && std::exchange(sleeps_, false);
 }
 
 void journal::advance_to(std::uint64_t sequence) {
@@ -82,6 +114,11 @@ std::uint64_t journal::next_sequence() {
 void journal::set_epoch(storage::lane where, std::uint64_t epoch) {
   const std::lock_guard lock(mutex_);
   epochs_[where] = epoch;
+}
+
+bool journal::accepts(const fence& guard) {
+  const std::lock_guard lock(mutex_);
+  return !is_refused({.guard = guard});
 }
 
 int journal::add_listener(listener l) {
@@ -149,7 +186,9 @@ process::instant journal::take_batch() {
 
 journal::batch journal::take_queue() {
   assert_that(!commit_, "the journal commits one batch at a time");
-  const auto room = std::min(settings_.batch_items_max, std::max(undivided, queue_.steps.size() / 2));
+  auto room = std::min(settings_.batch_items_max, std::max(undivided, queue_.steps.size() / 2));
+  const auto continues_chain = [](const storage::commit_item& s) { return s.record && s.record->is_asked() && !s.record->intent; };
+  while (room < queue_.steps.size() && continues_chain(queue_.steps[room])) ++room;
   auto taken = std::exchange(queue_, {});
   const auto leave_rest = [](auto& all, auto first, auto& left) {
     left.reserve(all.size() + all.size() / 2);

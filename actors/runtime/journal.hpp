@@ -16,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,10 @@ class journal {
   /// no effect. For a request without a record, the result carries the sequence of the preceding record.
   std::shared_ptr<const storage::journal_record> append(append_request&& request);
 
+  /// Appends records that become durable together, and returns false if any is refused. Each request keeps its record. A partner's step
+  /// without a root is linked with the first record, which is its root. Throws, without any effect, if one cannot be encoded.
+  bool append_all(std::span<append_request* const> requests);
+
   /// Sends `message` to `receiver` once `request` and all earlier appends are durable. If refused, returns null and sends nothing.
   template <class Message>
   std::shared_ptr<const storage::journal_record> append_and_notify(append_request request, caf::event_based_actor* receiver,
@@ -81,6 +86,7 @@ class journal {
 
   /// From now on `where` accepts this epoch only.
   void set_epoch(storage::lane where, std::uint64_t epoch);
+  bool accepts(const fence& guard);
 
   std::uint64_t durable() const noexcept { return durable_.load(std::memory_order_acquire); }  ///< next sequence not yet durable
   std::size_t depth() const noexcept { return depth_.load(std::memory_order_relaxed); }
@@ -126,6 +132,9 @@ class journal {
     std::ptrdiff_t changing = 0;                         // steps
     bool has_begun = false;
   };
+  bool is_refused(const append_request& request) const;  ///< under the lock, like the next two
+  void link(std::span<append_request* const> requests) const;
+  bool enqueue(append_request& request);  ///< returns whether the loop must be woken
   process::instant step();
   process::instant take_batch();
   batch take_queue();  ///< under the lock

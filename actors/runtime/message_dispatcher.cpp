@@ -46,24 +46,7 @@ rejection not_running(const context_declaration& context, const context_status& 
                             (status.stopped ? "' is stopped; try again when it runs." : "' is starting; try again soon."));
 }
 
-hold_ticket::hold_ticket(message_dispatcher& dispatcher, remote_step step)
-    : dispatcher_(dispatcher), remote_(std::make_unique<remote_step>(std::move(step))) {
-  dispatcher_.remote_holds().claim(remote_->undo.step);
-}
-
-hold_ticket::~hold_ticket() {
-  if (has_ended_) return;
-  remote_ ? dispatcher_.undo(remote_->undo) : dispatcher_.undo(step_->hold_ref(), *step_->held);
-}
-
-void hold_ticket::confirm() {
-  assert_that(!has_ended_, "a hold ends once");
-  has_ended_ = true;
-  if (!remote_) dispatcher_.confirm(step_->hold_ref(), *step_->held);
-}
-
-message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared)
-    : shared_(shared), undone_steps_(shared.metrics.make_counter("crema_steps_undone_total", "Steps of failed chains that were undone")) {
+message_dispatcher::message_dispatcher(const message_dispatcher_dependencies& shared) : shared_(shared) {
   for (const auto& c : shared.system.contexts)
     fed_by_.push_back(receivers_behind(shared.system, c.index, shared.settings.notification_service));
 }
@@ -80,49 +63,16 @@ void message_dispatcher::count_stored() {
   const auto outbox = now->open(storage::table::outbox);
   for (bool there = outbox->seek({}); there; there = outbox->next()) {
     const auto ref = storage::parse_outbox_key(outbox->key(), shared_.types);
-    wire::reader in(outbox->value());
-    if (in.byte() != 0) {
-      count_stored_hold(ref, storage::decode_hold(in.rest(), shared_.types));
-      continue;
-    }
+    if (ref.is_open_record()) continue;
     ++waiting_in(ref.where);
-    const auto m = storage::decode_message(in, shared_.types);
-    claim_if_verdict(m);
-    if (m.compensating && !storage::destination_shard(ref.where))
-      count_compensation(ref, m.to, m.payload);
-    else if (!m.timer_name.empty())
-      timer_names_.add_stored(m);
+    if (const auto m = decode_waiting(outbox->value(), shared_.types); !m.timer_name.empty()) timer_names_.add_stored(m);
   }
-  for (shard_id from = 0; from < shared_.settings.place.shards && shared_.settings.place.shards > 1; ++from)
-    remote_holds_.raise_mark(from, storage::read_ask_mark(*now, from));
   const auto timers = now->open(storage::table::timers);
   for (bool there = timers->seek({}); there; there = timers->next()) {
     const auto m = decode_waiting(timers->value(), shared_.types);
     ++shared_.contexts[m.to.context].timers;
     if (!m.timer_name.empty()) timer_names_.add_stored(m);
   }
-}
-
-void message_dispatcher::count_stored_hold(const storage::outbox_ref& ref, storage::hold step) {
-  for (const auto& m : step.messages) claim_if_verdict(m);
-  if (!step.asker) {
-    ++waiting_in(ref.where);
-    shared_.holds.enter(step.subject, ref, {});
-    return count_compensation(ref, step.subject, step.undo);
-  }
-  shared_.holds.enter(step.subject, ref, {step.asker->context, step.asker->id, {}}, 0, true);
-  timer_names_.add_stored(ref, step);
-  remote_holds_.add({ref, std::make_shared<const storage::hold>(std::move(step))});
-}
-
-void message_dispatcher::claim_if_verdict(const storage::stored_message& m) {
-  const auto to = storage::destination_shard(m.ref.where);
-  if (const auto* const v = m.payload.as<verdict>(); v != nullptr && to) remote_holds_.claim({*to, v->sequence()});
-}
-
-void message_dispatcher::count_compensation(const storage::outbox_ref& ref, const storage::address& to, const value& command) {
-  ++compensations_;
-  shared_.undos.enter({ref, to, std::string(command_name(command))});
 }
 
 const context_declaration* message_dispatcher::without_capacity(const storage::stored_message& m) const noexcept {
@@ -162,7 +112,7 @@ void message_dispatcher::deliver(delivery_ptr d) {
   hand_over(std::move(d));
 }
 
-// Returns true if a fault rejected or detoured the delivery. Requests and undos travel on no route between contexts.
+// Returns true if a fault rejected or detoured the delivery. Requests travel on no route between contexts.
 bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
   if (d->epoch != 0) return false;  // a redelivery: it had already arrived
   if (!d->is_durable()) {
@@ -173,7 +123,7 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
       return true;
     }
   }
-  if (d->is<delivery::request>() || d->is<delivery::undo>() || !shared_.faults.watching_routes()) return false;
+  if (d->is<delivery::request>() || !shared_.faults.watching_routes()) return false;
   const auto keeper = shared_.directory.fault_injector.get();
   if (!keeper) return false;
   send_to(keeper, intercepted_delivery{std::move(d), shared_.faults.keep_watching_routes()});
@@ -183,7 +133,6 @@ bool message_dispatcher::intercept_in_transit(delivery_ptr& d) {
 void message_dispatcher::hand_over(delivery_ptr d) {
   if (const auto handle = shared_.directory.partition(shared_.locations.lane_of(d->to)).get()) return send_to(handle, std::move(d));
   if (d->is<delivery::message>()) return acknowledge(*d);  // on disk: the lane reads it when it starts
-  if (d->is<delivery::undo>()) return park(std::move(d));
   refuse(*d, not_running(shared_.system.contexts[d->to.context], shared_.contexts[d->to.context]));
 }
 
@@ -197,65 +146,15 @@ void message_dispatcher::dispatch(const storage::stored_message& m) {
   ++(m.due_ms > 0 ? shared_.contexts[m.to.context].timers : waiting_in(m.ref.where));
   if (storage::destination_shard(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), relay_wakeup{});
   if (m.sweep_cursor) return send_to(shared_.directory.sweeper(m.to.context).get(), sweeper_wakeup{});
-  if (m.compensating && m.due_ms <= 0) count_compensation(m.ref, m.to, m.payload);  // a timer is under way once it is due
   if (m.due_ms <= 0 && !m.ref.is_call()) return deliver(delivery_of(m));
   const auto& receiver = m.due_ms > 0 ? shared_.directory.timers : shared_.directory.calls(m.to.context);
   send_to(receiver.get(), stored_message_ptr(std::make_shared<storage::stored_message>(m)));
 }
 
-void message_dispatcher::compensated(const storage::outbox_ref& ref) {
-  --compensations_;
-  shared_.undos.leave(ref);
-}
-
 void message_dispatcher::count_consumed(const committed_batch& done) noexcept {
   for (const auto& r : done.records)
-    if (!r->consumed.empty()) waiting_in(r->consumed.front().where) -= static_cast<std::int64_t>(r->consumed.size());
-}
-
-delivery_ptr message_dispatcher::delivery_of(const storage::outbox_ref& ref, const storage::hold& step) {
-  auto d = std::make_shared<delivery>(*this, delivery::undo{ref, step.asker != nullptr, storage::discards_of(step)});
-  d->to = d->from = step.subject;
-  d->payload = step.undo;
-  d->causation = ref.id.sequence;
-  d->correlation = step.correlation;
-  d->trace = step.trace;
-  d->principal = step.principal;
-  d->compensating = true;
-  return d;
-}
-
-void message_dispatcher::undo(const storage::outbox_ref& ref, const storage::hold& step) {
-  if (stopping()) return;  // the hold is on disk: the next start undoes it
-  undone_steps_.add();
-  ++shared_.contexts[step.subject.context].outbox;
-  count_compensation(ref, step.subject, step.undo);
-  // Undos pass through the bulkhead like asks, so an undo arrives before a retry of its ask.
-  if (const auto bulkhead = shared_.directory.bulkhead(step.subject.context).get()) return send_to(bulkhead, delivery_of(ref, step));
-  deliver(delivery_of(ref, step));
-}
-
-// No record confirms the step, and none ever will, so this needs no commit. If it is lost, the partner inquires.
-void message_dispatcher::undo(const undo_remote_step& remote) {
-  remote_holds_.release(remote.step);
-  if (!stopping()) send_to(shared_.directory.ask_client.get(), remote);
-}
-
-bool message_dispatcher::carry_out(const verdict& v, storage::record_ref cause, timestamp at) {
-  const auto held = remote_holds_.take(v.sequence(), cause.shard);
-  if (!held) return true;
-  const auto& step = *held->step;
-  append_request request{.record = std::make_shared<storage::journal_record>(storage::record_of_verdict(held->where, step, v.discards, at)),
-                         .not_before = cause.sequence + 1,
-                         .deferrable = true};
-  request.record->causes = {cause};
-  if (v.discards) ++waiting_in(held->where.where);  // see count_consumed()
-  const bool has_names = std::ranges::any_of(step.messages, [](const auto& m) { return !m.timer_name.empty(); });
-  const auto written = has_names ? timer_names_.append(std::move(request)) : shared_.journal.append(std::move(request));
-  if (!written) return false;
-  shared_.holds.leave(step.subject, held->where);
-  dispatch_all(*written);
-  return true;
+    if (!r->consumed.empty() && !r->consumed.front().is_open_record())
+      waiting_in(r->consumed.front().where) -= static_cast<std::int64_t>(r->consumed.size());
 }
 
 void message_dispatcher::acknowledge(delivery& d) noexcept {
@@ -267,9 +166,9 @@ void message_dispatcher::acknowledge(delivery& d) noexcept {
 
 bool message_dispatcher::drop(const waiting_change::entry& e, timestamp at, std::optional<fence> guard) {
   const auto& m = *e.message;
-  const bool has_name = !m.timer_name.empty(), is_call = m.ref.is_call();
-  if (has_name && timer_names_.classify(m.ref) != named_timers::verdict::handle) {
-    e.done(rejection::conflict("Its aggregate is replacing or cancelling this timer."));
+  const bool is_call = m.ref.is_call();
+  if (!m.timer_name.empty() && timer_names_.is_cancelled(m.ref)) {
+    e.done(rejection::conflict("Its aggregate has replaced or cancelled this timer."));
     return false;
   }
   const auto r = std::make_shared<storage::journal_record>();
@@ -285,7 +184,7 @@ bool message_dispatcher::drop(const waiting_change::entry& e, timestamp at, std:
   r->dead_lettered->message.timer_name.clear();
   if (!is_call) r->dead_lettered->message.first_id = {};
   append_request request{.guard = guard, .record = r, .on_durable = {[done = e.done] { done(std::nullopt); }}};
-  if (!(has_name ? timer_names_.append(std::move(request)) : shared_.journal.append(std::move(request)))) {
+  if (!timer_names_.append(std::move(request))) {
     e.done(context_in_transition());
     return false;
   }
@@ -327,16 +226,13 @@ void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
   shared_.journal.append(std::move(barrier));
 }
 
-void message_dispatcher::reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket) {
+void message_dispatcher::reply(delivery& d, value answer) {
   if (d.acknowledged) return;
   acknowledge(d);
   const auto& ask = d.as<delivery::ask>();
-  send_reply(ask.reply_to, {.ask = ask.number,
-                            .answer = std::move(answer),
-                            .depends_on = d.depends_on,
-                            .ticket = std::move(ticket),
-                            .marked = d.marked,
-                            .causes = std::move(d.causes)});
+  send_reply(
+      ask.reply_to,
+      {.ask = ask.number, .answer = std::move(answer), .depends_on = d.depends_on, .marked = d.marked, .causes = std::move(d.causes)});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {
@@ -352,13 +248,8 @@ void message_dispatcher::redeliver(delivery&& d) {
   if (++again->returns <= returns_max) return deliver(std::move(again));
   if (!again->is_durable()) return refuse(*again, rejection::failed("The request could not be handled."));
   again->returns = 0;
-  park(std::move(again));  // its lane retries it shortly
-}
-
-void message_dispatcher::park(delivery_ptr d) {
-  assert_that(d->is_durable(), "no caller waits for a parked delivery");
   const std::lock_guard lock(parked_mutex_);
-  parked_[shared_.locations.lane_of(d->to)].push_back(std::move(d));
+  parked_[shared_.locations.lane_of(again->to)].push_back(std::move(again));  // its lane retries it shortly
 }
 
 std::vector<delivery_ptr> message_dispatcher::unpark(storage::lane where) {

@@ -18,17 +18,12 @@
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/hold_ticket.hpp"
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/named_timers.hpp"
-#include "actors/runtime/pending_holds.hpp"
-#include "actors/runtime/pending_undos.hpp"
-#include "actors/runtime/remote_holds.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/waiting_change.hpp"
 #include "actors/settings.hpp"
-#include "core/base/telemetry/metrics.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/store.hpp"
 
@@ -39,12 +34,16 @@ struct ask_reply {
   std::optional<rejection> refused = {};
   value answer = {};
   std::uint64_t depends_on = 0;                  ///< see delivery::depends_on
-  std::shared_ptr<hold_ticket> ticket = {};      ///< null where the partner recorded nothing
   bool marked = false;                           ///< see delivery::marked
   std::vector<storage::record_ref> causes = {};  ///< see delivery::causes
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }
+
+/// To the `reply_to` of an ask: it waits for another chain, so its receiver is not at work on it.
+struct ask_waits {
+  std::uint64_t ask = 0;
+};
 
 /// The rejection by a context that is stopped or starting.
 rejection not_running(const context_declaration& context, const context_status& status);
@@ -69,13 +68,10 @@ struct message_dispatcher_dependencies {
   const clock& time;
   storage::store& store;
   actors::journal& journal;
-  telemetry::metrics& metrics;
   fault_registry& faults;
   span_recorder& spans;
   const locator& locations;
   std::vector<context_status>& contexts;
-  pending_holds& holds;
-  pending_undos& undos;
   failed_attempts& failed;
   const std::atomic<bool>& closing;
   actors::directory& directory;
@@ -100,20 +96,10 @@ class message_dispatcher {
       for (const auto& m : r.messages)
         if (m.ref.is_call() == calls) dispatch(m);
   }
-  /// Reverts a step that will not be confirmed.
-  void undo(const storage::outbox_ref& ref, const storage::hold& step);
-  /// Ends a hold as its asker's shard says, unless it has ended. `cause`: the record that has sent the verdict. False: the journal refuses.
-  bool carry_out(const verdict& v, storage::record_ref cause, timestamp at);
-  actors::remote_holds& remote_holds() noexcept { return remote_holds_; }
-  /// Tells another shard that a step there will not be confirmed.
-  void undo(const undo_remote_step& remote);
-  /// Makes the step final.
-  void confirm(const storage::outbox_ref& ref, const storage::hold& step) { shared_.holds.leave(step.subject, ref); }
   delivery_ptr delivery_of(const storage::stored_message& m);
-  delivery_ptr delivery_of(const storage::outbox_ref& ref, const storage::hold& step);
 
   void refuse(delivery& d, rejection why);
-  void reply(delivery& d, value answer, std::shared_ptr<hold_ticket> ticket = {});
+  void reply(delivery& d, value answer);
   void acknowledge(delivery& d) noexcept;
   /// Turns a waiting message into a dead letter, and answers the operator. The caller guarantees that nothing else consumes the message.
   /// Returns false if it was not dropped.
@@ -121,10 +107,8 @@ class message_dispatcher {
   /// Redelivers or rejects an unhandled delivery. Called by its destructor.
   void redeliver(delivery&& d);
 
-  /// Returns the deliveries parked because the lane was stopped or its receivers kept dying. Lanes call it at startup and periodically.
+  /// Returns the deliveries parked because the lane's receivers kept dying. Lanes call it at startup and periodically.
   std::vector<delivery_ptr> unpark(storage::lane where);
-  /// Holds the delivery until its lane calls unpark().
-  void park(delivery_ptr d);
   named_timers& timer_names() noexcept { return timer_names_; }
 
   /// The first context with a full outbox (runtime.outboxMax) that `m` or its consequences would add to.
@@ -136,29 +120,19 @@ class message_dispatcher {
   void count_stored();
   /// Called by the journal after a commit. Subtracts the messages that the batch consumed.
   void count_consumed(const committed_batch& done) noexcept;
-  /// The consumption of a compensating message is appended.
-  void compensated(const storage::outbox_ref& ref);
   bool is_closing() const noexcept { return shared_.closing; }
-  /// Compensating messages under way.
-  std::int64_t compensations() const noexcept { return compensations_.load(); }
 
  private:
   bool intercept_in_transit(delivery_ptr& d);
   void reject_when_durable(delivery& d, rejection why);
   std::atomic<std::int64_t>& waiting_in(storage::lane where) const noexcept { return shared_.contexts[where.context].waiting_in(where); }
   bool stopping() const noexcept;
-  void count_stored_hold(const storage::outbox_ref& ref, storage::hold step);
-  void claim_if_verdict(const storage::stored_message& m);
-  void count_compensation(const storage::outbox_ref& ref, const storage::address& to, const value& command);
 
   const message_dispatcher_dependencies shared_;
   std::vector<std::vector<std::uint16_t>> fed_by_;  // by context: the outboxes that its events may add to, transitively
-  std::atomic<std::int64_t> compensations_{0};
   named_timers timer_names_{shared_.journal, shared_.contexts, shared_.directory};
-  actors::remote_holds remote_holds_;
   std::mutex parked_mutex_;
   std::map<storage::lane, std::vector<delivery_ptr>> parked_;
-  telemetry::counter undone_steps_;
 };
 
 }  // namespace crema::actors

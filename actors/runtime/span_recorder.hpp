@@ -34,6 +34,8 @@ struct ended_span {
 /// A mark is a span that says what held up a delivery. Its parent is the sender's span, which all attempts of the delivery share.
 enum class mark_kind : std::uint8_t {
   queue,       ///< it waited for a slot of a bulkhead, or of the node
+  conflict,    ///< it waited for another chain
+  repeat,      ///< its chain was aborted, and ran again
   fault,       ///< an injected fault fired on it
   crash,       ///< its entity terminated while handling it
   restart,     ///< it waited for its entity or its partition to start again
@@ -41,7 +43,8 @@ enum class mark_kind : std::uint8_t {
   refusal,     ///< its caller got an operational error
 };
 /// The spans' kinds, in the order of mark_kind.
-inline constexpr std::array<std::string_view, 6> mark_names{"queue", "fault", "crash", "restart", "redelivery", "refusal"};
+inline constexpr std::array<std::string_view, 8> mark_names{"queue", "conflict", "repeat",     "fault",
+                                                            "crash", "restart",  "redelivery", "refusal"};
 constexpr std::string_view name_of(mark_kind k) noexcept { return mark_names[static_cast<std::size_t>(k)]; }
 
 inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {

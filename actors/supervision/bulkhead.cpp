@@ -39,7 +39,8 @@ class bulkhead : public supervisor {
   caf::behavior make_behavior() override {
     start_partitions();
     return supervising([this](delivery_ptr& d) { receive(std::move(d)); }, [this](ask_reply_ptr& r) { on_reply(std::move(r)); },
-                       [this](check_deadlines m) { on_deadline(m.due_ms); }, [this](take_over) { start_partitions(); });
+                       [this](ask_waits m) { on_wait(m.ask); }, [this](check_deadlines m) { on_deadline(m.due_ms); },
+                       [this](take_over) { start_partitions(); });
   }
 
   void on_exit() override {
@@ -74,6 +75,7 @@ class bulkhead : public supervisor {
     std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
     std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
     std::optional<call_result> verdict = {};  // set when the partner's time has ended
+    bool has_slot = true;
   };
   struct slot {
     std::uint32_t calls = 0, overdue = 0;
@@ -113,8 +115,8 @@ class bulkhead : public supervisor {
     const fence guard{lane_of(p), s.random.next()};
     s.journal.set_epoch(guard.where, guard.epoch);
     return spawn_partition_supervisor(*this,
-                                      {s.types, s.settings, s.time, s.store, s.journal, s.random, s.records, s.first_sequence, s.contexts,
-                                       s.undos, s.failed, s.active, s.dispatcher, s.directory, s.for_entities},
+                                      {s.types, s.settings, s.time, s.store, s.journal, s.random, s.records, s.contexts, s.failed, s.active,
+                                       s.dispatcher, s.directory, s.for_entities},
                                       context_, guard);
   }
 
@@ -136,7 +138,6 @@ class bulkhead : public supervisor {
   // Admission
 
   void receive(delivery_ptr d) {
-    if (!d->is<delivery::ask>()) return shared_.dispatcher.deliver(std::move(d));
     const auto now_us = shared_.time.steady_us();
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
     admit({std::move(d), now_us}, now_us);
@@ -236,7 +237,7 @@ class bulkhead : public supervisor {
 
   void on_reply(ask_reply_ptr reply) {
     const auto at = calls_.find(reply->ask);
-    if (at == calls_.end()) return;  // a predecessor's; a success is undone by its ticket
+    if (at == calls_.end()) return;  // a predecessor's
     auto c = std::move(at->second);
     const auto now_us = shared_.time.steady_us();
     const auto result = c.verdict ? *c.verdict : result_of(*reply, c, now_us);
@@ -253,9 +254,16 @@ class bulkhead : public supervisor {
       reply->ask = c.ask;
       send_to(c.asker, std::move(reply));
     }
-    reply.reset();  // the undo of a late success precedes the next call
     leave_slot(c, has_worked && result != call_result::failure, now_us);
     start_queued(now_us);
+  }
+
+  // The chain that it waits for may need its slot.
+  void on_wait(std::uint64_t number) {
+    const auto at = calls_.find(number);
+    if (at == calls_.end()) return;
+    leave_slot(at->second, false, shared_.time.steady_us());
+    start_queued(shared_.time.steady_us());
   }
 
   static std::optional<std::int64_t> own_time_ms(const call& c, std::int64_t now_us) {
@@ -276,7 +284,8 @@ class bulkhead : public supervisor {
     breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000, c.origin}});
   }
 
-  void leave_slot(const call& c, bool is_sample, std::int64_t now_us) {
+  void leave_slot(call& c, bool is_sample, std::int64_t now_us) {
+    if (!std::exchange(c.has_slot, false)) return;
     const auto at = slots_.find(c.aggregate);
     auto& s = at->second;
     if (is_sample) admission_.on_finished(now_us, now_us - s.since_us);
@@ -314,7 +323,7 @@ class bulkhead : public supervisor {
     }
     c.verdict = own_ms ? call_result::failure : call_result::neutral;
     judge(c, *c.verdict, now_us, late);
-    if (own_ms && slots_.at(c.aggregate).overdue++ == 0) ++overdue_slots_;
+    if (own_ms && c.has_slot && slots_.at(c.aggregate).overdue++ == 0) ++overdue_slots_;
   }
 
   void expire_queued(std::int64_t now_us) {

@@ -137,8 +137,7 @@ class context_supervisor : public supervisor {
                               s.directory, s.duties},
                              guard);
       case role::relay:
-        return spawn_relay(
-            *this, {s.settings, s.types, s.store, s.journal, s.records, s.send_to_shard, s.directory, s.dispatcher.remote_holds()}, guard);
+        return spawn_relay(*this, {s.settings, s.types, s.store, s.journal, s.records, s.send_to_shard, s.directory}, guard);
     }
     return {};
   }

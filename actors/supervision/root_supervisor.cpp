@@ -89,11 +89,11 @@ class root_supervisor : public supervisor {
     if (which == "arrivals")
       return spawn_arrivals(*this, {s.types, s.store, s.journal, s.records, s.locations, s.dispatcher, s.unreadable});
     if (which == "askClient")
-      return spawn_ask_client(*this, {s.locations, s.types, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher,
+      return spawn_ask_client(*this, {s.locations, s.types, s.time, s.store, s.journal, s.records, s.contexts, s.transactions,
                                       s.send_to_shard, s.open_circuits, s.is_shard_down});
     if (which == "askServer")
       return spawn_ask_server(
-          *this, {s.system, s.types, s.settings, s.time, s.journal, s.contexts, s.dispatcher, s.directory, s.send_to_shard, s.store});
+          *this, {s.types, s.settings, s.time, s.journal, s.contexts, s.dispatcher, s.transactions, s.directory, s.send_to_shard});
     if (which == "journalServer") return spawn_journal_server(*this, {s.types, s.settings, s.store, s.journal, s.books, s.send_to_shard});
     if (which == "references")
       return spawn_reference_copier(

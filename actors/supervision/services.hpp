@@ -26,8 +26,6 @@
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/pending_holds.hpp"
-#include "actors/runtime/pending_undos.hpp"
 #include "actors/runtime/record_ages.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
@@ -74,8 +72,6 @@ struct services {
 
   std::vector<context_status> contexts;
   supervision_registry board;
-  pending_holds holds;
-  pending_undos undos;
   failed_attempts failed;
   scrub_status scrub;
   telemetry::duty_progress duties{time.steady_ms()};
@@ -89,12 +85,16 @@ struct services {
   alignas(64) request_counts requests;
 
   // Declared last: deliveries destroyed with these members still update the counters above.
-  alignas(64) message_dispatcher dispatcher{{system, types, settings, time, store, journal, metrics, faults, spans, locations, contexts,
-                                             holds, undos, failed, closing, directory}};
+  alignas(64) message_dispatcher dispatcher{
+      {system, types, settings, time, store, journal, faults, spans, locations, contexts, failed, closing, directory}};
   actors::directory directory;
-  const entity_dependencies for_entities{
-      system,   types, settings,   time,      store,  journal, faults, random, spans, records, locations, references, keeps_creation_times,
-      contexts, holds, dispatcher, directory, history};
+  const entity_dependencies for_entities{{system, types, settings, time, store, journal, records, locations, references,
+                                          keeps_creation_times, contexts, dispatcher, directory, history},
+                                         faults,
+                                         random,
+                                         spans,
+                                         transactions};
+  transaction_manager transactions{for_entities, metrics};
 };
 
 }  // namespace crema::actors

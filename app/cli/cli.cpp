@@ -539,12 +539,12 @@ class command_line {
   }
 
   void add_waiting() {
-    auto& h = add_remote(app_, "holds", "List a running node's pending steps, with their caller, reason and age",
+    auto& h = add_remote(app_, "holds", "List a running node's pending steps, with their chain, age and waiters",
                          [this] { return show_holds(node(), args_.context); });
     h.add_option("--context", args_.context, "Only steps of this context");
     h.footer(
-        "A step that was taken for another aggregate's request is pending until that aggregate confirms it, or it is undone.\n"
-        "Problems are listed first, then the oldest steps.\n"
+        "A step that an ask causes is pending until its chain commits. Nobody sees it, and other commands for its aggregate wait.\n"
+        "Each line names the aggregate, the root of the chain, and who waits.\n"
         "Examples:\n"
         "  crema holds\n"
         "  crema holds --context {other}");

@@ -42,9 +42,8 @@ std::string seconds(std::uint64_t ms) {
 }
 
 // "failed 7 times, next try in 3.2 s: it threw"
-std::string words_of_failure(const json& item, const std::string& open_since = {}) {
+std::string words_of_failure(const json& item) {
   auto words = "failed " + counted(number_at(item, "tries"), "time", "times");
-  if (!open_since.empty()) words += ", open since " + open_since;
   if (item.contains("nextTryInMs")) words += ", next try in " + seconds(number_at(item, "nextTryInMs"));
   return words + ": " + text_at(item, "lastError");
 }
@@ -100,9 +99,6 @@ void print_children(std::ostream& out, const json& parent, const std::string& in
     }
     out << name << "  " << words_of_child(*at) << '\n';
     const auto below = indent + (last ? "   " : "│  ");
-    for (const auto& undo : array_at(*at, "undos"))
-      out << below << "! undo of " << text_at(undo, "aggregate") << " (" << text_at(undo, "undo") << ") "
-          << words_of_failure(undo, text_at(undo, "since")) << '\n';
     print_children(out, *at, below, all);
   }
 }
@@ -116,8 +112,9 @@ std::string reason_of(const json& item, const std::string& receiver) {
   if (state == "paused") return context + with_program_name(" is paused after a restore; see: crema calls resume --help");
   if (state == "circuit open") return "the circuit of " + context + " is open";
   if (state == "queued") return "queued behind an older message to the same receiver";
-  if (state == "caller in progress") return "waits for its caller, which is still in progress";
-  if (state == "waiting for another shard") return "waits for its caller in shard " + member_at(item, "askerShard").dump();
+  if (state == "chain in progress") return "held by a chain that is still in progress";
+  if (state == "waiting for another shard")
+    return "waits for the verdict of its chain's root in shard " + member_at(item, "rootShard").dump();
   if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
   return state;
 }
@@ -135,9 +132,9 @@ std::string advice_on_waiting(const json& item, const char* traced) {
 }
 
 std::string words_of_hold(const json& item) {
-  auto words = text_at(item, "aggregate");
-  if (const auto asker = text_at(item, "asker"); !asker.empty()) words += " for " + asker;
-  if (const auto undo = text_at(item, "undo"); !undo.empty()) words += ", undone by " + undo;
+  auto words = text_at(item, "aggregate") + " held by " + text_at(item, "root");
+  if (const auto waiting = number_at(item, "waiting"); waiting > 0) words += "; " + counted(waiting, "message waits", "messages wait");
+  if (const auto oldest = text_at(item, "oldestWaiter"); !oldest.empty()) words += ", the oldest chain is that of " + oldest;
   return words;
 }
 
@@ -230,7 +227,7 @@ void print_stuck_steps(std::ostream& out, const json& steps) {
 json row_of_actor(const json& actor) {
   const auto& step = member_at(actor, "step");
   json row{{"actor", text_at(actor, "aggregate")},
-           {"state", text_at(actor, "state")},
+           {"state", text_at(actor, "state") + (actor.contains("heldBy") ? " for " + text_at(actor, "heldBy") : "")},
            {"mailbox", number_at(actor, "mailbox")},
            {"oldest", number_at(actor, "mailbox") > 0 ? age_of(number_at(actor, "oldestAgeMs")) : ""},
            {"step", step.is_object() ? text_at(step, "message") + " for " + age_of(number_at(step, "ageMs")) : ""},

@@ -41,7 +41,7 @@ std::string joined(const json& j, const char* key) {
 
 std::string whole(double n) { return std::to_string(static_cast<std::int64_t>(n)); }
 
-// The step's cause: "make_drink", "asked", "undo unbook"; empty for a recorded request.
+// The step's cause: "make_drink", "asked", "timer expire"; empty for a recorded request.
 std::string cause_words(const json& step) {
   auto cause = text_in(step, "cause"), message = text_in(step, "message");
   if (cause == "request") return message;
@@ -50,7 +50,7 @@ std::string cause_words(const json& step) {
   return message.empty() ? cause : cause + " " + message;
 }
 
-// What stands out: "waits", "dead letter 12 after 5 tries", "undone".
+// What stands out: "waits", "dead letter 12 after 5 tries".
 std::string state_words(const json& step) {
   std::string marks;
   const auto state = text_in(step, "state"), due = text_in(step, "dueAt");
@@ -66,7 +66,6 @@ std::string state_words(const json& step) {
     add_to_list(marks, words);
   }
   if (const auto tries = number_in(step, "failedTries")) add_to_list(marks, whole(*tries) + (*tries > 1 ? " failed tries" : " failed try"));
-  if (step.value("undone", false)) add_to_list(marks, "undone");
   if (const auto notes = joined(step, "notes"); !notes.empty()) add_to_list(marks, notes);
   return marks;
 }
@@ -125,9 +124,9 @@ std::string duration_text(double ms) {
 
 // "crashed 3 times: injected fault 1 (crash)"
 std::string mark_words(const json& mark) {
-  static const std::map<std::string, std::string> verbs{{"queue", "waited in a queue"}, {"fault", "hit"},
-                                                        {"crash", "crashed"},           {"restart", "restarted"},
-                                                        {"redelivery", "redelivered"},  {"refusal", "refused"}};
+  static const std::map<std::string, std::string> verbs{
+      {"queue", "waited in a queue"}, {"fault", "hit"},       {"crash", "crashed"},   {"restart", "restarted"},
+      {"redelivery", "redelivered"},  {"refusal", "refused"}, {"conflict", "waited"}, {"repeat", "ran again"}};
   auto words = text_in(mark, "kind");
   if (const auto verb = verbs.find(words); verb != verbs.end()) words = verb->second;
   if (const auto ms = number_in(mark, "durationMs")) words += " for " + duration_text(*ms);

@@ -495,7 +495,7 @@ void break_rules(const definition& system, milliseconds time, report& out) {
 void supervisor(const definition& system, milliseconds time, report& out) {
   crash_actors(system, time * 2 / 3, out);
   break_rules(system, time / 3, out);
-  out.add_note("Each row covers the time around one fault. A request that a crash interrupts may fail, and is then undone.");
+  out.add_note("Each row covers the time around one fault. A request that a crash interrupts may fail, and then has no effect.");
 }
 
 // The check is against the nodes' own claim, so that a slow machine does not fail it.

@@ -32,6 +32,7 @@ system_declaration breakfast() {
   s.context<catalog>("foodCatalog", "foodCatalog", "foodCatalogs")
       .handles<register_catalog, replace_catalog, change_catalog, remove_catalog, take_stock, give_back_stock>()
       .records<catalog_registered, catalog_changed, catalog_removed, stock_changed>()
+      .overlaps<take_stock, give_back_stock>()
       .on_create<register_catalog>()
       .on_replace<replace_catalog>()
       .on_patch<change_catalog>()
@@ -49,14 +50,14 @@ system_declaration breakfast() {
       .permits_own("customer", &order::customer_id, {"read", "create", "remove"});
 
   s.context<pay>("pay", "pay", "pays")
-      .handles<approve_pay, void_pay, cancel_pay>()
+      .handles<approve_pay, cancel_pay>()
       .records<paid, canceled>()
       .finder("findByOrderid", &pay::order_id)
       .index(&pay::amount);
 
   s.context<delivery>("delivery", "delivery", "deliveries")
-      .handles<prepare_delivery, start_delivery, start_if_resumed, complete_delivery, cancel_delivery, resume_delivery, put_back_delivery>()
-      .records<delivery_ordered, shipped, delivered, delivery_canceled, delivery_resumed, delivery_put_back>()
+      .handles<prepare_delivery, start_delivery, complete_delivery, cancel_delivery, put_back_delivery>()
+      .records<delivery_ordered, shipped, delivered, delivery_canceled, delivery_put_back>()
       .on_status<start_delivery>("Delivery Start")
       .on_status<complete_delivery>("Delivery Completed")
       .on_status<put_back_delivery>("Ordered")
@@ -72,7 +73,6 @@ system_declaration breakfast() {
 
   s.whenever<delivery_canceled>().tell<cancel_pay>();
   s.whenever<canceled>()
-      .unless(&canceled::voided)
       .tell<give_back_stock>([](const canceled& e) { return compose<give_back_stock>(qty{e.qty}, for_order{e.order_id}); })
       .at(&canceled::catalog_id);
 
@@ -89,7 +89,7 @@ system_declaration breakfast() {
 
   s.book("deliveries", "Each valid order has a delivery.")
       .left("orders", adds<ordered>, subtracts<order_canceled>)
-      .right("deliveries", adds<delivery_ordered, delivery_resumed>, subtracts<delivery_canceled>);
+      .right("deliveries", adds<delivery_ordered>, subtracts<delivery_canceled>);
 
   // Views.
   s.view<my_order>("customer", "myOrder", "myOrders")

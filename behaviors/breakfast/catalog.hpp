@@ -10,7 +10,6 @@
 
 namespace crema::breakfast {
 
-/// The change in stock. Views add up these deltas, because they may not have seen every step yet.
 struct stock_change {
   std::int64_t stock_change = 0;
   static field_list fields() { return {field<&stock_change::stock_change>("stockChange")}; }

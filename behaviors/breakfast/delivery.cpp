@@ -4,23 +4,16 @@ namespace crema::breakfast {
 
 namespace {
 
-constexpr std::chrono::minutes resumed_by{10};  // no request takes longer (runtime.requestTimeoutMs)
-
 rejection not_allowed(const delivery& s, const std::string& to, const std::string& fix) {
   return rejection::conflict("A delivery that is '" + std::string(literal_of(s.status)) + "' cannot become '" + to + "'. " + fix);
 }
 
 }  // namespace
 
-result<outcome> decide(const delivery& s, const prepare_delivery&, const given& g) {
+result<outcome> decide(const delivery&, const prepare_delivery&, const given& g) {
   const order_id number{g.number()};
   const bool ships_itself = g.setting<bool>("autoShip");
-  if (g.exists) {
-    // A cancel arrived first and may still fail. The delivery must then know its order.
-    if (!s.unknown) return nothing();
-    auto noted = record_event<delivery_ordered>(number, status{delivery_status::canceled});
-    return ships_itself ? std::move(noted).then_after(resumed_by, start_if_resumed{}) : noted;
-  }
+  if (g.exists) return nothing();
   auto prepared = record_event<delivery_ordered>(number, status{delivery_status::ordered});
   return ships_itself ? std::move(prepared).also<shipped>(number, status{delivery_status::started}) : prepared;
 }
@@ -34,11 +27,6 @@ result<outcome> decide(const delivery& s, const start_delivery&, const given& g)
     case delivery_status::canceled: break;
   }
   return not_allowed(s, "Delivery Start", "Do not send it.");
-}
-
-result<outcome> decide(const delivery& s, const start_if_resumed&, const given& g) {
-  if (!g.exists || s.status != delivery_status::ordered) return nothing();
-  return record_event<shipped>(s, status{delivery_status::started});
 }
 
 result<outcome> decide(const delivery& s, const complete_delivery&, const given& g) {
@@ -64,16 +52,12 @@ result<outcome> decide(const delivery& s, const put_back_delivery&, const given&
 }
 
 result<outcome> decide(const delivery& s, const cancel_delivery&, const given& g) {
-  const auto canceled = compose<delivery_canceled>(order_id{g.number()}, status{delivery_status::canceled}, was_known{g.exists});
-  if (!g.exists) return record_event(canceled);  // the order's own message comes later, and finds it canceled
+  const auto canceled = compose<delivery_canceled>(order_id{g.number()}, status{delivery_status::canceled});
+  if (!g.exists)  // the order's own message comes later, and finds it canceled
+    return record_event<delivery_ordered>(canceled, status{delivery_status::ordered}).also(canceled).answering(canceled);
   if (s.status == delivery_status::completed) return rejection::conflict("The breakfast has been delivered; its order cannot be canceled.");
   if (s.status == delivery_status::canceled) return nothing().answering(canceled);
   return record_event(canceled);
-}
-
-result<outcome> decide(const delivery& s, const resume_delivery&, const given& g) {
-  if (!g.exists || s.status != delivery_status::canceled) return nothing();
-  return record_event<delivery_resumed>(s, status{s.before_cancel});
 }
 
 }  // namespace crema::breakfast

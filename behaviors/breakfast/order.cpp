@@ -11,15 +11,15 @@ result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (!g.reply<customer_joined>()) return ask<check_customer>().at(c.customer_id);
   const auto* taken = g.reply<stock_changed>();
   const for_order number{g.number()};
-  if (taken == nullptr) return ask<take_stock>(c, number).at(c.catalog_id).undone_by<give_back_stock>(c, number);
-  if (!g.reply<paid>()) return ask<approve_pay>(c, amount{taken->price * c.qty}).undone_by<void_pay>();
+  if (taken == nullptr) return ask<take_stock>(c, number).at(c.catalog_id);
+  if (!g.reply<paid>()) return ask<approve_pay>(c, amount{taken->price * c.qty});
   return record_event<ordered>(c, reported_status{});
 }
 
 result<outcome> decide(const order& s, const cancel_order&, const given& g) {
   if (!g.exists) return rejection::no_such("order");
   if (s.status == delivery_status::canceled) return nothing();
-  if (!g.reply<delivery_canceled>()) return ask<cancel_delivery>().undone_by<resume_delivery>();
+  if (!g.reply<delivery_canceled>()) return ask<cancel_delivery>();
   return record_event<order_canceled>(s, reported_status{delivery_status::canceled});
 }
 

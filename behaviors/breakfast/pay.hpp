@@ -25,7 +25,7 @@ struct amount {
   static field_list fields() { return {field<&amount::amount>("amount").described_as("Quantity times price.")}; }
 };
 
-using pay_facts = facts<paid_order, amount, status<pay_status>, hidden<catalog_id>, voided>;
+using pay_facts = facts<paid_order, amount, status<pay_status>, hidden<catalog_id>>;
 
 struct paid : event<"Paid", pay_facts> {};
 struct canceled : event<"Cancelled", pay_facts> {};
@@ -33,12 +33,9 @@ struct canceled : event<"Cancelled", pay_facts> {};
 struct pay : state<"pay", pay_facts> {};
 
 struct approve_pay : command<"approve_pay", qty, amount, catalog_id> {};
-/// Undoes the payment of an order that failed.
-struct void_pay : command<"void_pay"> {};
 struct cancel_pay : command<"cancel_pay"> {};
 
 result<outcome> decide(const pay&, const approve_pay&, const given&);  // nothing → paid
-result<outcome> decide(const pay&, const void_pay&, const given&);     // Paid → canceled, and voided
 result<outcome> decide(const pay&, const cancel_pay&, const given&);   // Paid → canceled
 
 }  // namespace crema::breakfast

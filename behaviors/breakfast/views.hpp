@@ -27,7 +27,6 @@ struct shown_delivery {
 struct my_order : row<"myOrder", shown_order, customer_id, shown_catalog, qty, shown_delivery> {};
 
 void apply(rows<my_order>&, const ordered&, const event_meta&);
-void apply(rows<my_order>&, const delivery_ordered&, const event_meta&);
 void apply(rows<my_order>&, const delivery_facts&, const event_meta&);
 
 struct offered_catalog {

@@ -45,7 +45,7 @@ system_declaration cafeteria() {
       .permits("barista", {"read"});
 
   s.context<payment>("payment", "payment", "payments")
-      .handles<approve_payment, void_payment, cancel_payment>()
+      .handles<approve_payment, cancel_payment>()
       .records<payment_approved, payment_canceled>()
       .asks<count_sale>()
       .finder("findByOrderId", &payment::order_id)
@@ -64,6 +64,7 @@ system_declaration cafeteria() {
   s.context<sale>("sale", "sale", "sales")
       .handles<count_sale, uncount_sale>()
       .records<sale_counted, sale_uncounted>()
+      .overlaps<count_sale, uncount_sale>()
       .keyed_by<count_sale, uncount_sale>([](const auto& c) { return sale_key(c.phone_number, c.yyyymm); })
       .placed_by<count_sale, uncount_sale>(&phone_number::phone_number)
       .finder("findByPhoneNumberAndYyyymm", &sale::phone_number, &sale::yyyymm)
@@ -106,7 +107,7 @@ system_declaration cafeteria() {
       .placed_by(&sale_page::phone_number)
       .projects<sale_counted, sale_uncounted>()
       .finder("findByPhoneNumber", &sale_page::phone_number)
-      .finder(std::string(ledger_finder), &sale_page::phone_number, &sale_page::yyyymm)
+      .finder("findByPhoneNumberAndYyyymm", &sale_page::phone_number, &sale_page::yyyymm)
       .permits_own("customer", &sale_page::phone_number, {"read"});
 
   // Consistency checks, per order.

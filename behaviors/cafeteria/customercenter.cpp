@@ -12,10 +12,8 @@ void move_on(rows<mypage>& all, const drink_facts& e, mypage_status progress) {
   });
 }
 
-// Sums the visible rows. The event's total may include an order whose chain later fails.
 void enter(rows<sale_page>& all, const sale_facts& e, std::int64_t amt) {
-  const auto before = all.last(ledger_finder, {e.phone_number, e.yyyymm});
-  all.append(compose<sale_page>(e, entered_amt{amt}, running_sum{(before ? before->sum_amt : 0) + amt}));
+  all.append(compose<sale_page>(e, entered_amt{amt}, running_sum{e.sum_amt}));
 }
 
 }  // namespace

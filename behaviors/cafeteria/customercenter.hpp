@@ -34,9 +34,6 @@ struct orderinfo : row<"orderinfo", order_id, phone_number, product_name, qty, s
 
 void apply(rows<orderinfo>&, const drink_facts&, const event_meta&);
 
-/// By phone number and month: how the ledger finds its last row.
-inline constexpr std::string_view ledger_finder = "findByPhoneNumberAndYyyymm";
-
 struct entered_amt {
   std::int64_t amt = 0;
   static field_list fields() {

@@ -7,7 +7,7 @@ namespace crema::cafeteria {
 result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (g.exists) return rejection::already("order", "placed");
   const order_id number{g.number()};
-  if (!g.reply<payment_approved>()) return ask<approve_payment>(number, c).undone_by<void_payment>(number);
+  if (!g.reply<payment_approved>()) return ask<approve_payment>(number, c);
   return record_event<ordered>(c, create_time{g.now}, status{order_status::ordered});
 }
 

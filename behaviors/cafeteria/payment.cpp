@@ -10,20 +10,15 @@ result<outcome> decide(const payment& s, const approve_payment& c, const given& 
   const auto* counted = g.reply<sale_counted>();
   if (counted == nullptr) {
     const yyyymm month{to_month_text(g.local)};
-    return ask<count_sale>(c, month).undone_by<uncount_sale>(c, month, voided{true});
+    return ask<count_sale>(c, month);
   }
   // The month is the one in which the sale was counted: between the two decisions it may have changed.
   const yyyymm& month = *counted;
   return record_event<payment_approved>(c, month, create_time{g.now}, status{payment_status::payment_approved});
 }
 
-// A canceled payment belongs to a recorded order, not to a failed chain.
-result<outcome> decide(const payment& s, const void_payment&, const given& g) {
-  return record_once<payment_canceled>(s, g, status{payment_status::payment_canceled}, voided{true});
-}
-
 result<outcome> decide(const payment& s, const cancel_payment&, const given& g) {
-  return record_once<payment_canceled>(s, g, status{payment_status::payment_canceled}, voided{false});
+  return record_once<payment_canceled>(s, g, status{payment_status::payment_canceled});
 }
 
 }  // namespace crema::cafeteria

@@ -14,23 +14,17 @@ constexpr auto texts(payment_status) { return one_of("PaymentApproved", "Payment
 using payment_facts = facts<order_id, phone_number, product_name, qty, amt, yyyymm, create_time, status<payment_status>>;
 
 struct payment_approved : event<"PaymentApproved", payment_facts> {};
-struct payment_canceled : event<"PaymentCanceled", payment_facts, voided> {};
+struct payment_canceled : event<"PaymentCanceled", payment_facts> {};
 
 /// The hidden fields serve the ledger, and identify the sale that a cancel reduces.
 struct payment : state<"payment", order_id, phone_number, amt, create_time, status<payment_status>, hidden<product_name>, hidden<qty>,
-                       hidden<yyyymm>, voided> {};
-
-// A voided payment may be approved afresh: an order that was never recorded may leave its number to the next one.
-inline void evolve(payment& s, const payment_approved& e) { s = compose<payment>(e, voided{false}); }
+                       hidden<yyyymm>> {};
 
 struct approve_payment : command<"approve_payment", order_id, phone_number, product_name, qty, amt> {};
-/// Undoes an approved payment whose order's chain failed.
-struct void_payment : command<"void_payment", order_id> {};
 /// The customer's cancel succeeded. The payment stays visible as canceled.
 struct cancel_payment : command<"cancel_payment", order_id> {};
 
 result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → asks count_sale → payment_approved
-result<outcome> decide(const payment&, const void_payment&, const given&);     // PaymentApproved → payment_canceled, and archived
 result<outcome> decide(const payment&, const cancel_payment&, const given&);   // PaymentApproved → payment_canceled
 
 }  // namespace crema::cafeteria

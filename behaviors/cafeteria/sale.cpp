@@ -16,10 +16,6 @@ result<outcome> decide(const sale& s, const uncount_sale& c, const given& g) {
   return record_event<sale_uncounted>(c, sum_amt{s.sum_amt - c.amt});
 }
 
-void evolve(sale& s, const sale_counted& e) { s = compose<sale>(e, counted_orders{s.orders + 1}); }
-
-void evolve(sale& s, const sale_uncounted& e) { s = compose<sale>(e, counted_orders{s.orders - (e.voided ? 1 : 0)}); }
-
 std::string sale_key(std::string_view phone_number, std::string_view yyyymm) {
   return std::string(phone_number).append("|").append(yyyymm);
 }

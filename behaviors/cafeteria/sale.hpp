@@ -20,29 +20,18 @@ struct sum_amt {
   static field_list fields() { return {field<&sum_amt::sum_amt>("sumAmt").at_least(0)}; }
 };
 
-/// The orders counted, minus those whose chain failed. At zero, the sale is archived.
-struct counted_orders {
-  std::int64_t orders = 0;
-  static field_list fields() { return {field<&counted_orders::orders>("orders").hide()}; }
-};
-
 using sale_facts = facts<order_id, phone_number, product_name, amt, yyyymm, sum_amt>;
 
 struct sale_counted : event<"SaleCounted", sale_facts> {};
-struct sale_uncounted : event<"SaleUncounted", sale_facts, voided> {};
+struct sale_uncounted : event<"SaleUncounted", sale_facts> {};
 
-struct sale : state<"sale", phone_number, yyyymm, sum_amt, counted_orders> {};
-
-void evolve(sale&, const sale_counted&);
-void evolve(sale&, const sale_uncounted&);
-
-inline bool archived(const sale& s) { return s.orders == 0; }
+struct sale : state<"sale", phone_number, yyyymm, sum_amt> {};
 
 /// A sale's key: phone number, then month. The month has a fixed width, so keys are unambiguous.
 std::string sale_key(std::string_view phone_number, std::string_view yyyymm);
 
 struct count_sale : command<"count_sale", order_id, phone_number, product_name, yyyymm, amt> {};
-struct uncount_sale : command<"uncount_sale", order_id, phone_number, product_name, yyyymm, amt, voided> {};
+struct uncount_sale : command<"uncount_sale", order_id, phone_number, product_name, yyyymm, amt> {};
 
 result<outcome> decide(const sale&, const count_sale&, const given&);    // → sale_counted
 result<outcome> decide(const sale&, const uncount_sale&, const given&);  // → sale_uncounted

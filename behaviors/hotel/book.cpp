@@ -49,9 +49,8 @@ result<outcome> decide(const book&, const place_booking& c, const given& g) {
 
   const in_calendar reserved{g.reply<stay_reserved>() != nullptr};
   if (!g.reply<payment_approved>()) {
-    if (!reserved.in_calendar && g.setting<bool>("rejectOverlaps") && !is_over(c.end_date, g))
-      return ask<reserve_stay>(c, number).undone_by<release_stay>(c, number);
-    return ask<approve_payment>(c, called, host, *due).undone_by<void_payment>();
+    if (!reserved.in_calendar && g.setting<bool>("rejectOverlaps") && !is_over(c.end_date, g)) return ask<reserve_stay>(c, number);
+    return ask<approve_payment>(c, called, host, *due);
   }
   return record_event<booked>(c, called, host, *due, status{book_status::booked}, reserved);
 }

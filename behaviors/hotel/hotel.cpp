@@ -64,7 +64,7 @@ system_declaration hotel() {
       .permits_own("host", &book::host_id, {"read", "change", "remove"});
 
   s.context<payment>("pay", "payment", "payments")
-      .handles<approve_payment, void_payment, cancel_payment>()
+      .handles<approve_payment, cancel_payment>()
       .records<payment_approved, payment_canceled>()
       .finder("findByBookId", &payment::book_id)
       .permits_own("guest", &payment::guest_id, {"read"})
@@ -81,6 +81,7 @@ system_declaration hotel() {
   s.context<calendar>("calendar", "calendar", "calendars")
       .handles<reserve_stay, shorten_stay, release_stay>()
       .records<stay_reserved, stay_shortened, stay_released>()
+      .overlaps<reserve_stay, shorten_stay, release_stay>()
       .keyed_by<reserve_stay, shorten_stay, release_stay>([](const auto& c) { return calendar_key(c.room_id); })
       .lives_with<reserve_stay, shorten_stay, release_stay>(&room_id::room_id)
       .finder("findByRoomId", &calendar::room_id)
@@ -95,7 +96,7 @@ system_declaration hotel() {
   s.whenever<booked>().tell<send_alarm>(tell_guest(booking_step::booked)).tell<send_alarm>(tell_host(booking_step::booked));
   s.whenever<payment_approved>().tell<send_alarm>(tell_guest(booking_step::paid)).tell<send_alarm>(tell_host(booking_step::paid));
   s.whenever<book_canceled>().tell<send_alarm>(tell_guest(booking_step::canceled));
-  s.whenever<payment_canceled>().unless(&payment_canceled::voided).tell<send_alarm>(tell_guest(booking_step::refunded));
+  s.whenever<payment_canceled>().tell<send_alarm>(tell_guest(booking_step::refunded));
 
   // Consistency checks, per booking.
   s.book("payments", "Each valid booking has a payment.")

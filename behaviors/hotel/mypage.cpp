@@ -14,7 +14,6 @@ void apply(rows<mypage>& all, const book_canceled& e, const event_meta& m) {
   all.update(m.id, [&](mypage& row) { row.book = e.status; });
 }
 
-// This event precedes the booking's, because the payment is a step of the booking's chain.
 void apply(rows<mypage>& all, const payment_approved& e, const event_meta& m) {
   all.upsert(m.id, [&](mypage& row) { row.pay = e.status; });
 }

@@ -5,15 +5,11 @@ namespace crema::hotel {
 result<outcome> decide(const payment& s, const approve_payment& c, const given& g) {
   if (g.exists && s.status == pay_status::canceled) return rejection::conflict("The payment of this booking has been canceled.");
   if (g.exists) return nothing().answering<payment_approved>(s);
-  return record_event<payment_approved>(c, status{pay_status::approved}, voided{false});
-}
-
-result<outcome> decide(const payment& s, const void_payment&, const given& g) {
-  return record_once<payment_canceled>(s, g, status{pay_status::canceled}, voided{true});
+  return record_event<payment_approved>(c, status{pay_status::approved});
 }
 
 result<outcome> decide(const payment& s, const cancel_payment&, const given& g) {
-  return record_once<payment_canceled>(s, g, status{pay_status::canceled}, voided{false});
+  return record_once<payment_canceled>(s, g, status{pay_status::canceled});
 }
 
 }  // namespace crema::hotel

@@ -11,7 +11,7 @@ namespace crema::hotel {
 enum class pay_status : std::uint8_t { approved, canceled };
 constexpr auto texts(pay_status) { return one_of("PayApproved", "PayCanceled"); }
 
-using pay_facts = facts<paid_stay, status<pay_status>, voided>;
+using pay_facts = facts<paid_stay, status<pay_status>>;
 
 struct payment_approved : event<"PaymentApproved", pay_facts> {};
 struct payment_canceled : event<"PaymentCanceled", pay_facts> {};
@@ -19,12 +19,9 @@ struct payment_canceled : event<"PaymentCanceled", pay_facts> {};
 struct payment : state<"payment", pay_facts> {};
 
 struct approve_payment : command<"approve_payment", paid_stay> {};
-/// Undoes the payment of a booking that failed.
-struct void_payment : command<"void_payment"> {};
 struct cancel_payment : command<"cancel_payment"> {};
 
 result<outcome> decide(const payment&, const approve_payment&, const given&);  // nothing → payment_approved
-result<outcome> decide(const payment&, const void_payment&, const given&);     // PayApproved → payment_canceled, and voided
 result<outcome> decide(const payment&, const cancel_payment&, const given&);   // PayApproved → payment_canceled
 
 }  // namespace crema::hotel

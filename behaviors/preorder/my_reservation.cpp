@@ -14,7 +14,7 @@ void apply(rows<my_reservation>& all, const reservation_cancelled& e, const even
 }
 
 void apply(rows<my_reservation>& all, const payment_facts& e, const event_meta& m) {
-  all.upsert(m.id, [&](my_reservation& row) {  // the payment's event precedes the reservation's
+  all.upsert(m.id, [&](my_reservation& row) {
     row.payment_id = m.number();
     row.payment = e.status;
   });

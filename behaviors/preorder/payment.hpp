@@ -11,7 +11,7 @@ namespace crema::preorder {
 enum class payment_status : std::uint8_t { paid, cancelled };
 constexpr auto texts(payment_status) { return one_of("paid", "payment_cancelled"); }
 
-using payment_facts = facts<reservation_id, user_id, product, card_no, status<payment_status>, created_at, modified_at, voided>;
+using payment_facts = facts<reservation_id, user_id, product, card_no, status<payment_status>, created_at, modified_at>;
 
 struct payment_created : event<"PaymentCreated", payment_facts> {};
 struct payment_cancelled : event<"PaymentCancelled", payment_facts> {};
@@ -21,12 +21,9 @@ struct payment : state<"payment", payment_facts> {};
 inline bool archived(const payment& s) { return s.status == payment_status::cancelled; }
 
 struct pay_reservation : command<"pay_reservation", reservation_id, user_id, product, card_no> {};
-/// Undoes the payment of a reservation that failed.
-struct void_payment : command<"void_payment"> {};
 struct cancel_payment : command<"cancel_payment"> {};
 
 result<outcome> decide(const payment&, const pay_reservation&, const given&);  // nothing → payment_created
-result<outcome> decide(const payment&, const void_payment&, const given&);     // paid → payment_cancelled, and voided
 result<outcome> decide(const payment&, const cancel_payment&, const given&);   // paid → payment_cancelled
 
 }  // namespace crema::preorder

@@ -26,7 +26,7 @@ system_declaration preorder() {
       .permits_own("customer", &reservation::user_id, {"read", "create", "remove"});
 
   s.context<payment>("payment", "payment", "payments")
-      .handles<pay_reservation, void_payment, cancel_payment>()
+      .handles<pay_reservation, cancel_payment>()
       .records<payment_created, payment_cancelled>()
       .finder("findByPreReservationId", &payment::reservation_id)
       .permits_own("customer", &payment::user_id, {"read"});
@@ -45,7 +45,7 @@ system_declaration preorder() {
   s.whenever<payment_created>().tell<issue_receipt>([](const payment_created& e, const event_meta& m) {
     return compose<issue_receipt>(e, payment_id{m.number()}, paid_at{e.created_at});
   });
-  s.whenever<payment_cancelled>().unless(&payment_cancelled::voided).tell<cancel_receipt>();
+  s.whenever<payment_cancelled>().tell<cancel_receipt>();
 
   // Consistency checks, per reservation.
   s.book("payments", "Each valid reservation has a payment.")

@@ -38,7 +38,6 @@ result<outcome> decide(const reservation&, const reserve& c, const given& g) {
       compose<reservation_created>(c, *reserved, reservation_status{c.status}, created_at{g.now}, modified_at{g.now}, cancel_notes{});
   if (g.reply<payment_created>()) return record_event(created);
   return ask<pay_reservation>(c, *reserved, reservation_id{g.number()})
-      .undone_by<void_payment>()
       .recording_if_rejected(created)
       .recording_if_rejected(cancelled(created, g.now, true));
 }

@@ -38,7 +38,7 @@ system_declaration rewards() {
       .index(&wallet::status)
       .permits_own("customer", &wallet::customer_id, {"read", "Exchanged"});
 
-  s.context<gift>("gift", "gift", "gifts").handles<exchange_gift, return_gift>().records<gift_exchanged, gift_returned>();
+  s.context<gift>("gift", "gift", "gifts").handles<exchange_gift>().records<gift_exchanged>();
 
   s.context("mypage");
 
@@ -58,7 +58,7 @@ system_declaration rewards() {
 
   s.book("gifts", "Each wallet that was exchanged has its gift.")
       .left("exchanged", adds<wallet_exchanged>)
-      .right("gifts", adds<gift_exchanged>, subtracts<gift_returned>);
+      .right("gifts", adds<gift_exchanged>);
 
   // Views.
   s.view<mypage>("mypage", "mypage", "mypages")

@@ -10,7 +10,6 @@
 #include <crema/text.hpp>
 #include "core/encoding/codec.hpp"
 #include "core/messages/forgotten.hpp"
-#include "core/messages/verdict.hpp"
 #include "core/values/nested.hpp"
 
 namespace crema {
@@ -181,6 +180,10 @@ bool context_declaration::is_used(const system_settings& settings) const {
   return !test || test(settings);
 }
 
+bool context_declaration::may_overlap(const record_type& command) const noexcept {
+  return std::ranges::find(overlapping, &command) != overlapping.end();
+}
+
 bool context_declaration::may_ask(const record_type& command) const noexcept { return std::ranges::find(asks, &command) != asks.end(); }
 
 std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const value& command, shard_id shards) const {
@@ -262,8 +265,7 @@ std::vector<const record_type*> system_declaration::all_types() const {
 type_catalog system_declaration::catalog(newer_data newer) const {
   type_catalog types;
   types.newer = newer;
-  for (const auto* t : {&type_of<verdict>(), &type_of<person_forgotten>(), &type_of<announce_erasure>()})
-    types.by_stored_name.emplace(t->stored_name, t);
+  for (const auto* t : {&type_of<person_forgotten>(), &type_of<announce_erasure>()}) types.by_stored_name.emplace(t->stored_name, t);
   for (const auto* t : all_types()) types.by_stored_name.emplace(t->stored_name, t);
   for (const auto& t : removed_types) types.by_stored_name.emplace(t->stored_name, t.get());
   for (const auto& c : contexts) types.contexts.push_back(c.id);
@@ -296,9 +298,7 @@ std::vector<const text_format*> system_declaration::used_formats() const {
 // A receiver that a policy addresses by the sender's own number is in the sender's shard. An asker sends the verdict on its partner's step.
 bool system_declaration::receives_cross_shard(const context_declaration& receiver) const noexcept {
   const auto is_keyed = receiver.key_of != nullptr;
-  const auto is_own = [&](const record_type* command) { return receiver.handler_of(*command) != nullptr; };
   return receiver.microservice.count > 1 || !receiver.rejections.empty() ||
-         std::ranges::any_of(contexts, [&](const auto& asker) { return std::ranges::any_of(asker.asks, is_own); }) ||
          std::ranges::any_of(policies, [&](const auto& p) { return p.receiver == receiver.index && (p.to != nullptr || is_keyed); }) ||
          std::ranges::any_of(schedules, [&](const auto& s) { return receiver.handler_of(*s.command) && (s.to != 0 || is_keyed); }) ||
          find_by<&sweep_declaration::receiver>(sweeps, receiver.index) != nullptr;

@@ -158,7 +158,7 @@ class declaration_check {
     if (found == nullptr) report("no context handles '" + std::string(command.name) + "', " + use);
     return found;
   }
-  // For a command that has to find its aggregate. A timer, an undo, the result of a call and tell_all() already know theirs.
+  // For a command that has to find its aggregate. A timer, the result of a call and tell_all() already know theirs.
   const context_declaration* require_address(const record_type& command, const std::string& use) {
     const auto* const found = require_receiver(command, use);
     if (found != nullptr && found->key_of && std::ranges::count(found->keyed_commands, &command) == 0)
@@ -223,6 +223,9 @@ class declaration_check {
     for (const auto& h : c.rejections) check_rejection_handler(c, h);
     if (c.parent) check_child(c);
     for (const auto* const command : c.asks) require_address(*command, "which '" + c.name + "' asks for");
+    for (const auto* const command : c.overlapping)
+      if (c.handler_of(*command) == nullptr)
+        report("'" + c.name + "' lets '" + std::string(command->name) + "' overlap, but does not handle it; add it to handles<…>");
   }
 
   void check_child(const context_declaration& c) {

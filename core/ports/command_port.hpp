@@ -39,7 +39,7 @@ struct command_response {
   std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
   stored_row resource;               ///< else the aggregate as it is after the command
   bool replayed = false;             ///< the stored response for the same idempotency key
-  /// After a change of reference data: the shards that have not confirmed their copy.
+  /// The shards that have not confirmed their step of the chain, or their copy of a change of reference data.
   std::vector<shard_id> pending_shards = {};
 };
 

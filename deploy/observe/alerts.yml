@@ -41,14 +41,13 @@ groups:
           description: "`crema books` names them. A context is stopped, or a message failed: `crema outbox`, `crema deadletters list`."
           runbook_url: docs/operations.md#consistency-checks
 
-      - alert: CremaUndosFailing
-        expr: crema_undos_failing > 0
-        for: 1m
+      - alert: CremaOverlapViolated
+        expr: increase(crema_overlap_violations_total[15m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} cannot undo {{ $value }} steps of failed requests"
-          description: "`crema holds` shows each step with its last error. Fix the cause, and the next attempt succeeds."
-          runbook_url: docs/errors/node/undo-fails.md
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} has an overlapping step that its rule refused at the commit"
+          description: "A command in an `overlaps` declaration depends on another pending step. The log names the aggregate: check its state, and correct the declaration."
+          runbook_url: docs/transactions.md#overlapping-steps
 
       - alert: CremaDutyOverdue
         expr: crema_duty_deadline_seconds < 0

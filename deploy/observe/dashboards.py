@@ -44,7 +44,7 @@ DASHBOARDS = {
     "overview": ("Crema", {
         "Nodes down": "count(up) - sum(up)",
         "Books broken": "sum(crema_books_broken)",
-        "Failing undos": "sum(crema_undos_failing)",
+        "Overlap violations": "sum(increase(crema_overlap_violations_total[$__range]))",
         "Damaged values": "sum(crema_damaged_values)",
         "Circuits open": "sum(crema_bulkhead_state > bool 0)",
         "New dead letters": "sum(increase(crema_dead_letters_total[$__range]))",
@@ -87,6 +87,11 @@ DASHBOARDS = {
         ("Circuit breakers", "short", {CONTEXT: "max by (system, context) (crema_bulkhead_state)"}, STATES),
         ("Asks refused, timed out or failed", "reqps", {CONTEXT: rate('crema_bulkhead_calls_total{result!="answered"}', *BY_CONTEXT)}),
         ("Asks queued in the bulkhead", "short", {CONTEXT: gauge("crema_bulkhead_queued", *BY_CONTEXT)}),
+        ("Commands that waited for another chain", "ops", {CONTEXT: rate("crema_conflicts_total", *BY_CONTEXT)}),
+        ("Aborted chains", "ops", {
+            "repeated attempts": rate("crema_chain_repeats_total"),
+            "dropped steps": rate("crema_steps_dropped_total"),
+        }),
         ("Restarts", "short", {CONTEXT: increase("crema_restarts_total", *BY_CONTEXT)}),
         ("Dead letters", "short", {CONTEXT: increase("crema_dead_letters_total", *BY_CONTEXT)}),
         ("Calls and notifications", "short", {

@@ -311,7 +311,7 @@ constexpr std::array all{
     fixed_path{"/actuator/supervisors", asked_of_leader, read_only, inspect, "The supervision tree", "supervisionTree"},
     fixed_path{"/actuator/actors", asked_of_leader, read_only, handle_actors, "The active actors, the worst first", "actors"},
     fixed_path{"/actuator/books", asked_of_leader, read_only, inspect, "The books, and whether they balance", "books"},
-    fixed_path{"/actuator/holds", asked_of_leader, read_only, handle_holds, "Pending steps: neither confirmed nor undone yet", "holds"},
+    fixed_path{"/actuator/holds", asked_of_leader, read_only, handle_holds, "Pending steps, and who waits for them", "holds"},
     fixed_path{"/actuator/outbox", asked_of_leader, read_only, list_backlog, "Durable messages not yet consumed", "outbox"},
     fixed_path{"/actuator/calls", asked_of_leader, read_only, list_backlog, "External services, and their calls that have no result yet", "calls"},
     fixed_path{"/actuator/schedules", asked_of_leader, read_only, inspect, "Schedules, with their last and next due time", "schedule[]"},

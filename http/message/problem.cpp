@@ -84,16 +84,15 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "Repeat with the same Idempotency-Key. Operators: look for the traceId in the log and in /actuator/deadletters, and report it.",
      completion::unknown},
     {partner_failed, "partner-failed", 500, "A partner failed",
-     "Another context that this request needs has failed. The steps that were taken for the request are undone.",
-     "Repeat the request. Operators: /actuator/supervisors shows what failed and which undos wait; /actuator/deadletters has the "
+     "Another context that this request needs has failed. The request has no effect.",
+     "Repeat the request. Operators: /actuator/supervisors shows what failed; /actuator/deadletters has the "
      "messages."},
     {not_implemented, "not-implemented", 501, "Not implemented", "The body has a transfer coding that this server does not support.",
      "Send it with a Content-Length, or with `Transfer-Encoding: chunked` and nothing else. The connection closes after this response."},
     {overloaded, "overloaded", 503, "Overloaded",
-     "The request was refused, because a limit is reached, a circuit is open, or a read took too long. Steps that were taken for it are "
-     "undone.",
+     "The request was refused, because a limit is reached, a circuit is open, or a read took too long. It has no effect.",
      "Wait as long as Retry-After says, and repeat. Operators: /actuator/circuitbreakers."},
-    {stopped, "stopped", 503, "Stopped", "A context that this request needs is stopped. Steps that were taken for the request are undone.",
+    {stopped, "stopped", 503, "Stopped", "A context that this request needs is stopped. The request has no effect.",
      "Repeat later. Operators: POST /actuator/contexts/{name}/start."},
     {being_built, "being-built", 503, "Being built",
      "The view or finder is new, has changed, or could not apply an event, or the context has a new version. It cannot be read until it is "
@@ -112,7 +111,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "The token issuer (security.issuer) gave no usable response to the sign-in.",
      "Try again, or sign in with a token. Operators: the log says what the issuer answered."},
     {timed_out, "timed-out", 504, "A partner timed out",
-     "Another context that this request needs did not answer in time. Steps that were taken for the request are undone.",
+     "Another context that this request needs did not answer in time. The request has no effect.",
      "Repeat the request. Operators: the context's bulkhead.callTimeoutMs, and /actuator/traces."},
 });
 

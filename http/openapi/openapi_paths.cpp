@@ -707,10 +707,9 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& c : system.contexts)
     if (c.resource && c.is_pending) add_waiting(document["paths"], *c.resource);
   for (const auto& c : system.contexts)
-    if (c.is_reference_data) {
-      add_pending_shards(document["paths"], *c.resource);
-      add_stale_shards(document["paths"], *c.resource);
-    }
+    if (c.resource) add_pending_shards(document["paths"], *c.resource);
+  for (const auto& c : system.contexts)
+    if (c.is_reference_data) add_stale_shards(document["paths"], *c.resource);
   for (const auto& v : system.views) add_collection(document, system, v.resource, "A view: read only.");
   add_events(document, system, settings);
   for (const auto& c : system.contexts)

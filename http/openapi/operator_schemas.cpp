@@ -16,7 +16,7 @@ void add_trace_schemas(json& all) {
                                        "Who made the change. Only managers and operators see it. Omitted if it is unknown.");
   all["causalStep"] =
       object({{"aggregate", text},
-              {"cause", one_of({"request", "ask", "message", "timer", "undo", "notification", "replay", "call", "result", "webhook"})},
+              {"cause", one_of({"request", "ask", "message", "timer", "notification", "replay", "call", "result", "webhook"})},
               {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended", "refused"})},
               {"steps", several("causalStep")}},
              {{{"message", "dueAt", "traceId", "previousTraceId", "nextTraceId", "spanId", "key", "node"}, text},
@@ -26,18 +26,19 @@ void add_trace_schemas(json& all) {
               {{"events", "notes"}, list_of(text)},
               {{"queuedMs", "handledMs", "committedMs"}, decimal},
               {{"sequence", "version", "causation", "failedTries", "shard"}, number},
-              {{"compensating", "undone", "marksComplete"}, boolean_schema},
+              {"marksComplete", boolean_schema},
               {"deadLetter", object({{"id", number}, {"attempts", number}})}});
   all["callTry"] = object({{"kind", one_of({"call", "lookup"})}, {{"startMs", "durationMs"}, decimal}, {"failed", boolean_schema}},
                           {{"status", number}, {"note", text}});
-  all["mark"] =
-      object({{"kind", one_of({"queue", "fault", "crash", "restart", "redelivery", "refusal"})}, {"count", number}, {"startMs", decimal}},
-             {{"durationMs", decimal}, {"note", text}});
+  all["mark"] = object({{"kind", one_of({"queue", "fault", "crash", "restart", "redelivery", "refusal", "conflict", "repeat"})},
+                        {"count", number},
+                        {"startMs", decimal}},
+                       {{"durationMs", decimal}, {"note", text}});
   all["causalTree"] =
       object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}},
              {{"hiddenContexts", described(list_of(text), "Their steps are left out, because the reader may not read all their rows.")}});
   const auto kind = one_of({"request", "timer", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "queue", "fault",
-                            "crash", "restart", "redelivery", "refusal"});
+                            "crash", "restart", "redelivery", "refusal", "conflict", "repeat"});
   all["span"] =
       object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", boolean_schema}},
              {{{"parentSpanId", "previousTraceId", "aggregate", "note", "node"}, text}, {"shard", number}});
@@ -52,8 +53,7 @@ json health_schema() {
       {"storage",
        object({status, {{"bytesUsed", "bytesLimit", "bytesInMemory", "damagedValues"}, number}, {"slowsCommits", boolean_schema}},
               {{"shortage", one_of({"disk", "mapBytesMax"})}})},
-      {"recovery", object({status, {"pendingUndos", number}})},
-      {"undos", object({status, {"failing", number}})},
+      {"recovery", object({status})},
       {"threads", object({{"status", one_of({"DOWN", "DEGRADED"})},
                           {{"lost", "lostMax"}, number},
                           {"problems", list_of(text)},
@@ -94,22 +94,21 @@ void add_supervision_schemas(json& all) {
                               children,
                               {{"backoffMs", "active", "mailbox", "entityAndChildRestarts"}, number},
                               {"lastFailure", text},
-                              {"undos", several("failingUndo")},
                               {"circuit", circuit_schema()},
                               {"slots", object({{{"inFlight", "maxConcurrent", "queued"}, number}})},
                               {"running", boolean_schema}});
-  all["failingUndo"] = object({{{"aggregate", "undo", "lastError"}, text}, {"tries", number}}, {{"nextTryInMs", number}, {"since", text}});
 }
 
 void add_actor_schemas(json& all) {
   const members age{"ageMs", number}, oldest{"oldestAgeMs", number};
-  const auto message = object({{"message", text}, {"kind", one_of({"request", "ask", "message", "undo"})}, age});
+  const auto message = object({{"message", text}, {"kind", one_of({"request", "ask", "message"})}, age});
   all["activeActor"] = object({{"aggregate", text},
-                               {"state", one_of({"stuck", "running", "queued", "restarting", "idle"})},
+                               {"state", one_of({"stuck", "running", "waiting", "queued", "restarting", "idle"})},
                                {"mailbox", described(number, "Unfinished messages, including the running one.")},
                                {{"partition", "restarts"}, number},
                                oldest},
                               {{"node", text},
+                               {"heldBy", described(text, "The root of the chain for which its messages wait.")},
                                {"shard", number},
                                {"step", object({{"message", text}, age})},
                                {"messages", described(list_of(message), "The oldest 100, if the request names an aggregate.")}});
@@ -154,9 +153,11 @@ void add_context_schemas(json& all) {
 // Pending steps, durable messages and dead letters: why each is still there.
 void add_waiting_schemas(json& all) {
   const members tries{{"tries", "nextTryInMs"}, number};
-  const auto hold_state = one_of({"failing", "context stopped", "in transit", "waiting for another shard", "caller in progress"});
-  all["hold"] = object({{{"aggregate", "since"}, text}, {"state", hold_state}},
-                       {{{"asker", "undo", "lastError"}, text}, {"askerShard", number}, tries});
+  all["hold"] = object({{{"aggregate", "since"}, text},
+                        {"state", one_of({"waiting for another shard", "chain in progress"})},
+                        {"root", described(text, "The aggregate at which the chain began.")},
+                        {"waiting", described(number, "The messages that wait for the aggregate.")}},
+                       {{"rootShard", number}, {"oldestWaiter", described(text, "The root of the oldest chain that waits.")}});
   all["holds"] = object({{"holds", several("hold")}, {"more", number}});
   const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"});
   all["waitingMessage"] = object(

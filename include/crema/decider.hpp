@@ -7,13 +7,14 @@
 // A decision that needs a reply from another context returns an ask. The runtime sends the ask, then calls decide() again with the reply in
 // `given`, so the decider stays pure:
 //
-//   if (!g.reply<payment_approved>()) return ask<approve_payment>(c).undone_by<void_payment>();
+//   if (!g.reply<payment_approved>()) return ask<approve_payment>(c);
 //   return record_event<ordered>(c, create_time{g.now});
 //
-// A decision may ask several partners concurrently. decide() runs again when all have replied. If one partner rejects its ask, the other
-// partners' steps are undone:
+// The command and all its asks are one transaction, a chain: their steps are recorded together, or not at all (docs/transactions.md).
 //
-//   if (g.replies.empty()) return ask_each(c.seats, [](auto seat) { return ask(hold_seat{seat}).undone_by(release_seat{seat}); });
+// A decision may ask several partners concurrently. decide() runs again when all have replied:
+//
+//   if (g.replies.empty()) return ask_each(c.seats, [](auto seat) { return ask(hold_seat{seat}); });
 //   for (const auto& held : g.replies_of<seat_held>()) total += held.price;
 //
 // With a template argument, these functions compose the record from their arguments (record.hpp). Without one, they take a complete record:
@@ -113,7 +114,6 @@ struct given {
 /// A synchronous request to the context that handles `command`.
 struct ask_request {
   value command;
-  value undo;                       ///< compensates the step if the chain fails; sent to the same aggregate
   std::optional<std::uint64_t> to;  ///< aggregate number; by default the asker's own, or the key that the callee declares
 };
 
@@ -152,7 +152,7 @@ value value_of(From&&... from) {
 struct outcome {
   std::vector<value> events;
   std::vector<ask_request> asks;
-  std::vector<value> if_rejected;  ///< events to record if an ask fails; the caller still gets the failure
+  std::vector<value> if_rejected;  ///< events that the chain's root records if an ask fails; the caller still gets the failure
   std::vector<timer_request> timers;
   std::vector<call_request> calls;
   value answer;  ///< the reply to an ask; by default the first event
@@ -216,24 +216,20 @@ struct outcome {
   }
 };
 
-/// A decision that asks a partner. Events, timers and the answer belong to the decision that follows the reply. An ask has one undo and one
-/// receiver; the template parameters track which of them are set.
-template <bool HasUndo = false, bool HasReceiver = false>
+/// A decision that asks a partner. Events, timers and the answer belong to the decision that follows the reply. An ask has one receiver;
+/// the template parameter tracks whether it is set.
+template <bool HasReceiver = false>
 class ask_builder {
  public:
   explicit ask_builder(outcome&& so_far) : so_far_(std::move(so_far)) {}
 
-  template <class Command = void, class... From>
-  requires(!HasUndo) ask_builder<true, HasReceiver> undone_by(From&&... from) && {
-    so_far_.asks.back().undo = detail::value_of<Command>(std::forward<From>(from)...);
-    return ask_builder<true, HasReceiver>(std::move(so_far_));
-  }
   /// Sets the receiver's number. Does not apply to a partner that is addressed by key.
   template <std::integral Number>
-  requires(!HasReceiver) ask_builder<HasUndo, true> at(Number id) && {
+  requires(!HasReceiver) ask_builder<true> at(Number id) && {
     so_far_.asks.back().to = static_cast<std::uint64_t>(id);
-    return ask_builder<HasUndo, true>(std::move(so_far_));
+    return ask_builder<true>(std::move(so_far_));
   }
+  /// Records the event although the chain fails. It has no effect in a decision that was itself asked.
   template <class Event = void, class... From>
   ask_builder recording_if_rejected(From&&... from) && {
     so_far_.if_rejected.push_back(detail::value_of<Event>(std::forward<From>(from)...));
@@ -259,12 +255,12 @@ outcome record_event(From&&... from) {
   return o;
 }
 
-/// Succeeds without a change, for example for a duplicate command. Steps that partners took for this decision are undone.
+/// Succeeds without a change, for example for a duplicate command. Steps that partners took for this decision are recorded.
 /// Return it for a timer or a policy's command that no longer applies. A rejection makes that a dead letter, unless its sender has
 /// context_builder::on_rejected.
 inline outcome nothing() { return {}; }
 
-/// Records a transition to `next`, unless the aggregate already has that status or does not exist. Use it for messages and undos, which may
+/// Records a transition to `next`, unless the aggregate already has that status or does not exist. Use it for messages, which may
 /// arrive twice or late. The fields in `changed` override those of the state.
 template <record Event, class State, class Enum, class... Field>
 outcome record_once(const State& s, const given& g, status<Enum> next, const Field&... changed) {
@@ -276,28 +272,27 @@ outcome record_once(const State& s, const given& g, status<Enum> next, const Fie
 template <class Command = void, class... From>
 ask_builder<> ask(From&&... from) {
   outcome o;
-  o.asks.push_back({detail::value_of<Command>(std::forward<From>(from)...), {}, {}});
+  o.asks.push_back({detail::value_of<Command>(std::forward<From>(from)...), {}});
   return ask_builder<>(std::move(o));
 }
 
-/// Sends several asks concurrently; each uses a slot in its partner's bulkhead. The first rejection rejects the command, and the steps that
-/// the other partners took are undone, in any order.
+/// Sends several asks concurrently; each uses a slot in its partner's bulkhead. The first rejection rejects the command.
 template <class First, class... More>
-ask_builder<true, true> ask_all(First first, More... more) {
+ask_builder<true> ask_all(First first, More... more) {
   outcome o;
   std::move(first).add_to(o);
   (std::move(more).add_to(o), ...);
-  return ask_builder<true, true>(std::move(o));
+  return ask_builder<true>(std::move(o));
 }
 
 /// As ask_all(), with one ask for each item: make_ask(item) returns ask(…). Throws std::logic_error if there is no item, since no reply
 /// would ever come: declare the list with .items(1, …), or test for that first.
 template <class Range, class MakeAsk>
-ask_builder<true, true> ask_each(const Range& items, MakeAsk make_ask) {
+ask_builder<true> ask_each(const Range& items, MakeAsk make_ask) {
   outcome o;
   for (const auto& item : items) make_ask(item).add_to(o);
   if (o.asks.empty()) throw std::logic_error("ask_each() was given no item; test for an empty list before asking");
-  return ask_builder<true, true>(std::move(o));
+  return ask_builder<true>(std::move(o));
 }
 
 /// The default evolve: copies the event's fields into the state. Write an overload for an event that needs more than that, or that shares
@@ -323,15 +318,5 @@ template <class State, class Event>
 concept evolves_by_a_part = requires(State& s, const detail::parts_of<Event>& e) {
   evolve(s, e);
 };
-
-/// Whether the step was undone because its chain failed. A voided step counts as if it had never happened.
-struct voided {
-  bool voided = false;
-  static field_list fields() { return {field<&voided::voided>("voided").hide()}; }
-};
-template <std::derived_from<voided> State>
-bool archived(const State& s) {
-  return s.voided;
-}
 
 }  // namespace crema

@@ -158,6 +158,7 @@ struct context_declaration {
   std::function<std::optional<std::uint64_t>(const value& command)> placement_hash;
   std::vector<const record_type*> keyed_commands, placed_commands;  ///< those that `key_of` and `placement_hash` accept
   std::vector<const record_type*> asks;                             ///< the commands that its deciders may ask
+  std::vector<const record_type*> overlapping;                      ///< see context_builder::overlaps
   std::function<bool(const void* state)> archived;                  ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;  ///< the name under which its bulkhead is configured; by default the context's name
   bool is_reference_data = false;
@@ -183,6 +184,7 @@ struct context_declaration {
   const event_handler* evolver_of(const record_type& event) const noexcept;
   const rejection_handler* rejection_handler_of(const record_type& command) const noexcept;
   bool may_ask(const record_type& command) const noexcept;
+  bool may_overlap(const record_type& command) const noexcept;
   /// The action that offers this command, if it is not possible in this state; else nullptr.
   const verb_declaration* impossible_action(const record_type& command, const void* present) const;
   /// The shard of a command's receiver. `id` is 0 for a new or keyed aggregate. Returns nullopt if a new aggregate may be in any shard.
@@ -391,8 +393,7 @@ struct book_entry {
 };
 
 /// A double-entry consistency check. Events add amounts to, or subtract them from, the left or right side, under an aggregate's number.
-/// Once all sagas have ended, both sides are equal for each number. Every event counts when it is recorded. If its step is undone later,
-/// the compensating event reverses the amount.
+/// Once all sagas have ended, both sides are equal for each number.
 struct book_declaration {
   std::string name;             ///< "payments"; unique in the system
   std::string invariant_text;   ///< the invariant, in one sentence
@@ -454,7 +455,7 @@ class system_declaration {
   std::vector<const text_format*> used_formats() const;
   /// Throws std::logic_error with one line for each mistake, such as an unhandled command or a duplicate context name.
   void check() const;
-  /// Whether a policy, a schedule, an asker or another microservice may send this context a durable message from another shard.
+  /// Whether a policy, a schedule or another microservice may send this context a durable message from another shard.
   bool receives_cross_shard(const context_declaration& receiver) const noexcept;
 };
 

@@ -23,7 +23,7 @@ inline constexpr std::array<std::string_view, 8> principal_kind_names{"unknown",
                                                                       "guest",   "timer", "webhook", "operator"};
 constexpr std::string_view name_of(principal_kind kind) noexcept { return principal_kind_names[static_cast<std::size_t>(kind)]; }
 
-/// Who made a change. Each record stores it, and the asks, messages, undos and calls that a record causes inherit it. A timer acts in its
+/// Who made a change. Each record stores it, and the asks, messages and calls that a record causes inherit it. A timer acts in its
 /// own name. It grants nothing: see sender.hpp for roles. Immutable, and cheap to copy.
 class principal {
  public:

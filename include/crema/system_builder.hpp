@@ -309,6 +309,14 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     (self().asks.push_back(&type_of<Command>()), ...);
     return *this;
   }
+  /// Lets these commands be handled while other chains have pending steps of them, so that a popular aggregate does not wait for their
+  /// slow partners. You promise that steps which were accepted together are accepted in any order, also if some of them are dropped, and
+  /// that no asker depends on a running total in their replies. Each may be decided again when it commits. See docs/transactions.md.
+  template <record... Command>
+  context_builder& overlaps() {
+    (self().overlapping.push_back(&type_of<Command>()), ...);
+    return *this;
+  }
   /// Lets deciders in any shard read all of these aggregates without a message (given::all). Use it for small data that rarely changes.
   context_builder& is_reference_data() {
     self().is_reference_data = true;

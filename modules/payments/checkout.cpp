@@ -182,12 +182,6 @@ result<outcome> decide(const checkout&, const open_checkout& c, const given& g) 
   return std::move(d.decided).then_after(expiry_timer, milliseconds(lifetime_ms), expire_checkout{});
 }
 
-// The call and the timer of an undone step were never released.
-result<outcome> decide(const checkout& s, const void_checkout&, const given& g) {
-  if (g.exists && s.status == checkout_status::opening && s.sessions == 0) return record_event(checkout_voided{});
-  return decide(s, cancel_checkout{}, g);
-}
-
 result<outcome> decide(const checkout& s, const cancel_checkout&, const given& g) {
   if (!g.exists) return nothing();
   checkout_step d(s, g);

@@ -22,7 +22,6 @@ inline constexpr std::size_t requested_refunds_max = 50;  ///< refund_checkout l
 enum class refund_summary : std::uint8_t { none, pending, unknown, failed, succeeded, held };
 constexpr auto texts(refund_summary) { return one_of("None", "Pending", "Unknown", "Failed", "Succeeded", "Held"); }
 
-struct checkout_voided : event<"CheckoutVoided"> {};
 struct expiry_began : event<"CheckoutExpiryBegan"> {};
 /// Of a session whose page is not shown.
 struct session_noted : event<"PaymentSessionNoted", session_id> {};
@@ -88,7 +87,7 @@ struct checkout
     : state<"checkout", payment_book, provider, reference, description, expires_at, page_url, session_id, payment_id, reason, book_summary,
             comparison, open_items, checkout_progress, mode, failure, tax_free, tax_free_due, attempt, is_confirmed> {};
 
-/// It was voided, or has only passed on statements about other payments.
+/// It has only passed on statements about other payments.
 inline bool archived(const checkout& s) { return s.provider.empty(); }
 /// Whether it has recorded neither checkout_paid nor checkout_closed.
 inline bool is_waiting(const checkout& s) { return s.status <= checkout_status::expiring; }
@@ -101,7 +100,6 @@ inline bool was_passed_on(const checkout& s, const std::string& payment) {
 std::uint64_t unmatched_number(const provider_statement& told);
 
 void evolve(checkout&, const checkout_requested&);
-void evolve(checkout&, const checkout_voided&);
 void evolve(checkout&, const checkout_opened&);
 void evolve(checkout&, const session_noted&);
 void evolve(checkout&, const session_ended&);
@@ -154,7 +152,6 @@ struct acknowledge_page : command<"acknowledge_movements_page", run, cursor> {};
 struct resolve_item : command<"resolve_open_item", resolution_request> {};
 
 result<outcome> decide(const checkout&, const open_checkout&, const given&);
-result<outcome> decide(const checkout&, const void_checkout&, const given&);
 result<outcome> decide(const checkout&, const cancel_checkout&, const given&);
 result<outcome> decide(const checkout&, const expire_checkout&, const given&);
 result<outcome> decide(const checkout&, const poll_checkout&, const given&);

@@ -53,7 +53,6 @@ void end_session(checkout& s) {
 }  // namespace
 
 void evolve(checkout& s, const checkout_requested& e) { s = compose<checkout>(checkout{}, e); }
-void evolve(checkout& s, const checkout_voided&) { s = {}; }
 void evolve(checkout& s, const hint_followed&) { ++s.hints; }
 void evolve(checkout& s, const confirm_requested&) { s.is_confirmed = true; }
 void evolve(checkout& s, const confirm_refused&) { s.is_confirmed = false; }

@@ -42,13 +42,13 @@ void declare_settings(system_builder& s, std::string return_path) {
 void declare_contexts(system_builder& s) {
   const auto has_items = [](const open_items& of) { return !of.open_items.empty(); };
   s.context<checkout>("checkout", "checkout", "checkouts")
-      .handles<open_checkout, void_checkout, cancel_checkout, expire_checkout, poll_checkout, follow_hint, note_statement, audit_checkout,
-               refund_checkout, refund_checkout_up_to, acknowledge_page, resolve_item>()
+      .handles<open_checkout, cancel_checkout, expire_checkout, poll_checkout, follow_hint, note_statement, audit_checkout, refund_checkout,
+               refund_checkout_up_to, acknowledge_page, resolve_item>()
       .handles<renew_session, repeat_confirm, note_authorized, note_declined>()
       .records<session_requested, payment_declined, confirm_refused, confirm_failed, tax_free_due_raised>()
-      .records<checkout_requested, checkout_voided, checkout_opened, session_noted, session_ended, hint_followed, confirm_requested,
-               expiry_began, result_unknown, checkout_closed, checkout_paid, checkout_paid_late, payment_revoked, refund_requested,
-               refund_unsettled, refund_succeeded, refund_failed, refund_waived, checkout_refunded, payment_unmatched, payment_compared,
+      .records<checkout_requested, checkout_opened, session_noted, session_ended, hint_followed, confirm_requested, expiry_began,
+               result_unknown, checkout_closed, checkout_paid, checkout_paid_late, payment_revoked, refund_requested, refund_unsettled,
+               refund_succeeded, refund_failed, refund_waived, checkout_refunded, payment_unmatched, payment_compared,
                unmatched_payment_found, payment_excluded, page_acknowledged>()
       .records<refund_due_raised, refund_sent, refund_held, refund_offset, refund_balance_changed, dispute_changed, takings_adjusted,
                balance_changed, item_changed, item_resolved>()
@@ -202,7 +202,7 @@ bool is_below_minimum(const given& g, const money& amount) {
 
 result<outcome> ask_for_payment(const given& g, money amount, std::string what_is_bought, std::string field, tax_free exempt) {
   if (auto why = has_provider(g) ? check_price(provider_in(*g.settings), amount, field) : std::nullopt) return std::move(*why);
-  return ask<open_checkout>(price{std::move(amount)}, description{std::move(what_is_bought)}, exempt).undone_by(void_checkout{});
+  return ask<open_checkout>(price{std::move(amount)}, description{std::move(what_is_bought)}, exempt);
 }
 
 }  // namespace crema::payments

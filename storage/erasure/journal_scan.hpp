@@ -59,8 +59,15 @@ inline aggregate_number aggregate_of(const address& a) noexcept { return {a.cont
 /// Whether the record creates an aggregate under the number of its conversation, as an order creates its payment. A child has
 /// its parent's number only by chance.
 inline bool creates_companion(const journal_record& r, const system_declaration& system) noexcept {
-  return r.previous == 0 && !r.events.empty() && r.subject.key.empty() && r.subject.id == r.correlation.id &&
+  return r.previous == 0 && !r.decided_events().empty() && r.subject.key.empty() && r.subject.id == r.correlation.id &&
          !system.contexts[r.subject.context].parent;
+}
+
+/// Visits the record's events, or the events and the command of its intent.
+template <class Record, class Visit>
+void for_each_decided(Record& r, Visit visit) {
+  for (auto& e : r.intent ? r.intent->events : r.events) visit(e);
+  if (r.intent && r.intent->command) visit(r.intent->command);
 }
 
 }  // namespace crema::storage

@@ -52,7 +52,7 @@ void person_search::take(const journal_record& r) {
     if (a->id != 0 && is_wanted(*a, r.at)) learn(found_, aggregate_of(*a), r.at);
     if (const auto known = found_.find(aggregate_of(*a)); known != found_.end()) known->second = std::min(known->second, r.at);
   }
-  if (found_.contains(aggregate_of(origin)) && (is_creation || (is_companion && r.held))) note_creator(r, origin, is_creation);
+  if (found_.contains(aggregate_of(origin)) && (is_creation || (is_companion && r.is_asked()))) note_creator(r, origin, is_creation);
 }
 
 // A restore has only the list of aggregates, so it takes each creator for the person.
@@ -80,7 +80,7 @@ person_search::match person_search::match_of(const journal_record& r, bool is_cr
     if ((at.field.personal || (at.field.identifying && is_creation)) && is_sought(digest_of_value(system_.formats, at.field, s)))
       best = std::max(best, at.field.identifying ? match::identity : match::value);
   };
-  for (const auto& e : r.events) for_each_value(e, compare);
+  for_each_decided(r, [&](const value& v) { for_each_value(v, compare); });
   for_each_message(r, [&](const stored_message& m) {
     if (m.payload) for_each_value(m.payload, compare);
   });

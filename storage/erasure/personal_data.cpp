@@ -87,7 +87,7 @@ void personal_data::collect(const journal_record& r) {
     if (!r.events.empty()) recorded_here_.insert(aggregate_of(subject));
     reach(subject);
     if (!subject.key.empty()) learn(own_keys_, subject.context, subject.key);
-    for (const auto& e : r.events) collect(e);
+    for_each_decided(r, [this](const value& v) { collect(v); });
   }
   for_each_message(r, [&](const stored_message& m) {
     if (is_own(r, m) && m.payload.as<notification>() == nullptr) collect(m.payload);  // many people get the same text
@@ -97,7 +97,7 @@ void personal_data::collect(const journal_record& r) {
 // The journal does not keep an ask, and its asker's records may be in another shard. A text that such an ask has first brought to its
 // partner is the person's. One that the partner had before belongs to somebody else, which only a further pass can show.
 void personal_data::collect_from_partner(const journal_record& r) {
-  const bool is_asked_by_own = r.held && is_own(r.correlation) && !recorded_here_.contains(aggregate_of(r.correlation));
+  const bool is_asked_by_own = r.is_asked() && is_own(r.correlation) && !recorded_here_.contains(aggregate_of(r.correlation));
   if (!is_asked_by_own && asked_values_.empty()) return;
   const auto look = [&](const field_spec& f, std::string_view text) {
     const std::pair place(aggregate_of(r.subject), std::string(text));
@@ -110,8 +110,7 @@ void personal_data::collect_from_partner(const journal_record& r) {
       collect(f, text);
     }
   };
-  for (const auto& e : r.events) for_each_personal_text(e, look);
-  if (r.held) for_each_personal_text(r.held->undo, look);
+  for_each_decided(r, [&](const value& v) { for_each_personal_text(v, look); });
 }
 
 void personal_data::collect(const value& v) {
@@ -128,14 +127,14 @@ void personal_data::follow(const journal_record& r) {
   const bool is_caused = is_affected(r);
   const bool is_requested =
       r.subject == r.correlation || (r.correlation.id == 0 && !r.subject.key.empty() && r.subject.key == r.correlation.key);
-  for (const auto& e : r.events) {
+  for_each_decided(r, [&](const value& e) {
     if (follow(e, r.subject, is_caused) || is_reached(r.subject))
       reach(r.subject);
     else if (is_requested)
       for_each_personal_text(e, [&](const field_spec&, std::string_view text) {
         if (values_.contains(text)) independent_.emplace(aggregate_of(r.subject), text);
       });
-  }
+  });
   for_each_message(r, [&](const stored_message& m) {
     if (!m.ref.is_call() && follow(m.payload, m.to, is_affected(r, m))) reach(m.to);
   });
@@ -216,13 +215,9 @@ personal_data::ownership personal_data::ownership_of(const value& row) const {
 
 void personal_data::redact(journal_record& r) const {
   bool has_changed = false;
-  if (is_affected(r)) {
-    for (auto& e : r.events) has_changed = redact(e, aggregate_of(r.subject), is_own(r)) || has_changed;
-    if (r.held) redact(r.held->undo, aggregate_of(r.subject), is_own(r));
-  }
+  if (is_affected(r)) for_each_decided(r, [&](value& v) { has_changed = redact(v, aggregate_of(r.subject), is_own(r)) || has_changed; });
   const bool is_own_conversation = is_own(r.correlation) || (r.subject.id == 0 && is_own(r));
   redact(r.principal, is_own_conversation);
-  if (r.held) redact(r.held->principal, is_own_conversation);
   for_each_message(r, [&](stored_message& m) { redact(m.principal, is_own(m.correlation) || (r.subject.id == 0 && is_own(r))); });
   for_each_message(r, [&](stored_message& m) { has_changed = (is_affected(r, m) && redact(m, is_own(r, m))) || has_changed; });
   // A fingerprint is a hash of the request, from which trying all values would recover them.

@@ -92,7 +92,6 @@ class redaction_planner {
     data_.redact(after);
     keep_keys_unique(before, after);
     for (std::size_t i = 0; i < after.messages.size(); ++i) replace_message(before.messages[i], after.messages[i]);
-    if (after.held) replace_hold(before, after);
     if (after.dead_lettered)
       replace_entry(table::deadletters, number_key(after.sequence), encode_dead_letter(*after.dead_lettered, types_));
     if (data_.reached().contains(aggregate_of(after.subject))) fold_again(before.subject.key, after);
@@ -100,6 +99,8 @@ class redaction_planner {
     if (after.idempotency) replace_response(after);
     auto body = encode_body(after, types_);
     const bool has_changed = body != encode_body(before, types_);
+    if (has_changed && after.intent && now_.get(table::outbox, outbox_key(after.open_ref(), types_)))
+      plan_.pending.push_back({.ref = after.open_ref()});
     if (has_changed && !after.events.empty() && data_.is_only_theirs(before.subject))
       plan_.forgotten[aggregate_of(after.subject)] = after.subject;
     return has_changed || data_.is_own(before) ? body : std::string(raw.body);
@@ -135,11 +136,6 @@ class redaction_planner {
                  : replace_entry(table::outbox, outbox_key(after.ref, types_), entry))
       plan_.pending.push_back(
           {after.ref, is_timer, has_forgotten_recipient(after), after.to != before.to || after.timer_name != before.timer_name});
-  }
-
-  void replace_hold(const journal_record& before, const journal_record& after) {
-    if (replace_entry(table::outbox, outbox_key(after.hold_ref(), types_), '\1' + encode_hold(*after.held, types_)))
-      plan_.pending.push_back({.ref = after.hold_ref(), .is_renamed = after.subject != before.subject});
   }
 
   // This also clears the fields that `evolve` derives from personal ones.

@@ -37,7 +37,7 @@ bool causal_merge::lacks_cause(const journal_record& r) {
   const auto is_missing_here = [&](const outbox_ref& ref) { return is_missing(r.shard, ref.id.sequence); };
   return std::ranges::any_of(r.causes, [&](const record_ref& c) { return is_missing(c.shard, c.sequence); }) ||
          is_missing(r.shard, r.previous) || is_missing(r.shard, r.causation) || std::ranges::any_of(r.consumed, is_missing_here) ||
-         std::ranges::any_of(r.confirmed, is_missing_here) ||
+         (r.root && is_missing(r.root->shard, r.root->sequence)) ||
          std::ranges::any_of(r.fired, [&](const auto& timer) { return is_missing(r.shard, timer.second.sequence); });
 }
 

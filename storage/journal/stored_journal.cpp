@@ -225,6 +225,18 @@ address read_address(const snapshot& s, const context_declaration& context, std:
   return last->subject;
 }
 
+std::vector<std::shared_ptr<journal_record>> read_open_records(const snapshot& s, const type_catalog& types) {
+  std::vector<std::shared_ptr<journal_record>> all;
+  for (const auto at = s.open(table::outbox); at->next();) {
+    const auto ref = parse_outbox_key(at->key(), types);
+    if (!ref.is_open_record()) continue;
+    const auto& r = all.emplace_back(read_record(s, ref.id.sequence, types));
+    if (!r || !r->is_open()) refuse(ref.id.sequence, "the outbox names it as an open record");
+  }
+  std::ranges::sort(all, {}, &journal_record::sequence);
+  return all;
+}
+
 std::shared_ptr<journal_record> read_record(const snapshot& s, std::uint64_t sequence, const type_catalog& types) {
   journal_reader at(s, sequence);
   const auto r = at.next();
@@ -322,12 +334,6 @@ class journal_writer::batch {
   }
 
  private:
-  // Either a message or a hold.
-  struct outbox_entry {
-    const stored_message* message = nullptr;
-    const hold* held = nullptr;
-  };
-
   void put(table t, std::string_view key, std::string_view value) { append_change(own_, {t, key, value}); }
   void erase(table t, std::string_view key) { append_change(own_, {t, key, std::nullopt}); }
 
@@ -347,12 +353,11 @@ class journal_writer::batch {
     log_.next_sequence_ = std::max(log_.next_sequence_, r.sequence + r.width());
     has_records_ = true;
 
-    for (const auto& m : r.messages) fresh_[m.ref] = {&m, nullptr};
-    if (r.held) fresh_[r.hold_ref()] = {nullptr, &*r.held};
+    for (const auto& m : r.messages) fresh_[m.ref] = &m;
+    if (r.is_open()) fresh_[r.open_ref()] = nullptr;
     // Put and consumed within one batch, an entry never touches the disk.
-    for (const auto* refs : {&r.consumed, &r.confirmed})
-      for (const auto& ref : *refs)
-        if (fresh_.erase(ref) == 0) erase(table::outbox, outbox_key(ref, log_.types_));
+    for (const auto& ref : r.consumed)
+      if (fresh_.erase(ref) == 0) erase(table::outbox, outbox_key(ref, log_.types_));
     for (const auto& timer : r.fired) {
       const auto is_it = [&](const auto& e) { return e.first.id == timer.second; };
       if (erase_if(fresh_, is_it) == 0) erase(table::timers, timer_key(timer.first, timer.second));
@@ -371,21 +376,11 @@ class journal_writer::batch {
     if (r.dead_lettered) put(table::deadletters, number_key(r.sequence), encode_dead_letter(*r.dead_lettered, log_.types_));
     for (const auto id : r.dead_letters_removed) erase(table::deadletters, number_key(id));
     if (r.arrived_from) put(table::meta, arrivals_key(*r.arrived_from, context), arrivals_value(r.messages.back().first_id));
-    // The number of the aggregate that began the conversation counts as allocated, too: a failed chain left records under it.
+    // The number of the aggregate that began the conversation counts as allocated, too: a failed chain may have left intents under it.
     note_allocated(r.correlation);
     if (r.proves_number()) note_allocated(r.subject);
     for (const auto& m : r.messages)
       if (log_.child_commands_.contains(&m.payload.type())) note_allocated(m.to);
-    if (r.held && r.held->asker) note_remote_hold(*r.held);
-  }
-
-  // It outlasts a restart, and with it the numbers of the children that its messages create.
-  void note_remote_hold(const hold& step) {
-    const auto [mark, is_first] = ask_marks_.try_emplace(step.asker->shard);
-    if (is_first) mark->second = read_ask_mark(*tx_, mark->first);
-    mark->second = std::max(mark->second, step.asker->ask);
-    for (const auto& m : step.messages)
-      if (m.payload && log_.child_commands_.contains(&m.payload.type())) note_allocated(m.to);
   }
 
   void note_allocated(const address& a) {
@@ -397,13 +392,14 @@ class journal_writer::batch {
     tx_->put(table::journal, key, block_.finish());
   }
 
-  void put_waiting(const outbox_ref& ref, const outbox_entry& e) {
-    const bool is_timer = e.message != nullptr && e.message->due_ms > 0;
+  // `m` is null for an open record.
+  void put_waiting(const outbox_ref& ref, const stored_message* m) {
+    const bool is_timer = m != nullptr && m->due_ms > 0;
     append_head(own_, is_timer ? table::timers : table::outbox, false);
-    own_.bytes(is_timer ? timer_key(e.message->due_ms, ref.id) : outbox_key(ref, log_.types_));
+    own_.bytes(is_timer ? timer_key(m->due_ms, ref.id) : outbox_key(ref, log_.types_));
     own_.delimited([&] {
-      own_.byte(e.message == nullptr);
-      e.message != nullptr ? encode_message(*e.message, own_, log_.types_) : encode_hold(*e.held, own_, log_.types_);
+      own_.byte(m == nullptr);
+      if (m != nullptr) encode_message(*m, own_, log_.types_);
     });
   }
 
@@ -416,7 +412,6 @@ class journal_writer::batch {
     for (std::size_t c = 0; c < counters_before_.size(); ++c)
       if (log_.counters_[c] != counters_before_[c])
         tx_->put(table::meta, counter_key(log_.types_.contexts[c]), number_key(log_.counters_[c]));
-    for (const auto& [from, highest] : ask_marks_) tx_->put(table::meta, ask_mark_key(from), ask_mark_value(highest));
     for (const auto& [collection, more] : rows_added_) {
       const auto key = row_count_key(collection);
       const auto [rows, is_first] = log_.row_counts_.try_emplace(collection);
@@ -431,10 +426,9 @@ class journal_writer::batch {
   std::vector<std::string> row_keys_;  // never reallocated: sorted_ refers to them
   wire::writer own_;                   // changes that follow from the records
   block_builder& block_ = log_.block_;
-  boost::unordered_flat_map<outbox_ref, outbox_entry> fresh_;
+  boost::unordered_flat_map<outbox_ref, const stored_message*> fresh_;
   const std::vector<std::uint64_t> counters_before_;
   std::map<collection_id, std::int64_t> rows_added_;
-  std::map<shard_id, ask_id> ask_marks_;
   std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for
   std::vector<const commit_item*> last_;                          // those with before_commit
   bool has_records_ = false;

@@ -78,6 +78,9 @@ std::uint64_t next_sequence(const snapshot& s);
 /// The record that begins with this sequence, or null. Throws storage_error (corrupt) or decode_error.
 std::shared_ptr<journal_record> read_record(const snapshot& s, std::uint64_t sequence, const type_catalog& types);
 
+/// The intents and verdicts that are still in the outbox (journal_record::is_open), oldest first. Throws as read_record().
+std::vector<std::shared_ptr<journal_record>> read_open_records(const snapshot& s, const type_catalog& types);
+
 /// The address of a keyed aggregate. Its key chooses the partition, and only its records have it. The number is 0 if the aggregate is not
 /// in its collection. Throws as read_record().
 address read_address(const snapshot& s, const context_declaration& context, std::uint64_t id, const type_catalog& types);

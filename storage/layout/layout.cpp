@@ -304,13 +304,6 @@ message_id read_arrivals(const snapshot& s, shard_id from, stored_id context) {
   return {tail_number(bytes->substr(0, 8)), static_cast<std::uint32_t>(tail_number(*bytes))};
 }
 
-std::string ask_mark_key(shard_id from) { return meta_key("asked", from); }
-std::string ask_mark_value(const ask_id& highest) { return key_from(highest.epoch, highest.number); }
-ask_id read_ask_mark(const snapshot& s, shard_id from) {
-  const auto bytes = s.get(table::meta, ask_mark_key(from));
-  return bytes ? ask_id{tail_number(bytes->substr(0, 8)), tail_number(*bytes)} : ask_id{};
-}
-
 std::string leader_key(std::uint64_t first_sequence) { return std::string(leaders_prefix) + number_key(first_sequence); }
 std::string read_leader_at(const snapshot& s, std::uint64_t sequence) {
   const auto at = s.open(table::meta);

@@ -97,10 +97,6 @@ std::string checkpoint_key(stored_id view);   ///< a view's position in the jour
 std::string arrivals_key(shard_id from, stored_id context);
 std::string arrivals_value(const message_id& last);
 message_id read_arrivals(const snapshot& s, shard_id from, stored_id context);
-/// The highest id among the asks of another shard that have left a hold here.
-std::string ask_mark_key(shard_id from);
-std::string ask_mark_value(const ask_id& highest);
-ask_id read_ask_mark(const snapshot& s, shard_id from);
 /// The node that has led this shard from this sequence on → its name.
 std::string leader_key(std::uint64_t first_sequence);
 /// The node that wrote this record; empty if that is not known.
@@ -158,6 +154,7 @@ struct commit_item {
   std::vector<row_replacement> replacements;
   /// Runs in the commit's transaction, after the changes of all its steps. For writes that depend on rows that other steps may change.
   std::function<void(transaction&)> before_commit;
+  std::shared_ptr<const void> pinned;  ///< lives until the step is durable
 };
 
 /// An aggregate's state before a step.

@@ -18,9 +18,9 @@ enum part : std::uint8_t {
   part_event = 1,
   part_message = 2,
   part_consumed = 3,
-  part_confirmed = 4,
+  part_partner = 4,
   part_fired = 5,
-  part_hold = 6,
+  part_intent = 6,
   part_idempotency = 7,
   part_dead_lettered = 8,
   part_dead_letters_removed = 9,
@@ -28,6 +28,9 @@ enum part : std::uint8_t {
   part_cancelled = 11,
   part_scheduled = 12,
   part_cause = 13,
+  part_verdict = 14,
+  part_root = 15,
+  part_asker_span = 16,
 };
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
@@ -75,6 +78,13 @@ outbox_ref read_ref(wire::reader& in, const type_catalog& types) {
   return {where, read_message_id(in)};
 }
 
+void put_record_ref(wire::writer& out, const record_ref& r) {
+  out.varint(r.shard);
+  out.varint(r.sequence);
+}
+
+record_ref read_record_ref(wire::reader& in) { return {static_cast<shard_id>(in.varint()), in.varint()}; }
+
 void put_key(wire::writer& out, const idempotency_key& k) {
   out.raw(as_bytes(k.key));
   out.fixed64(k.fingerprint);
@@ -109,7 +119,7 @@ void read_request(wire::reader& in, dead_letter& d) {
   if ((flags & request_has_owners) != 0) d.owners = read_owner_claims(in);
 }
 
-// The record or hold that carries a message or a hold. What they have in common with it is not written again.
+// The record that carries a message. What they have in common is not written again.
 struct bearer {
   const address& subject;
   const address& correlation;
@@ -117,10 +127,7 @@ struct bearer {
   const crema::principal& principal;
 };
 
-template <class RecordOrHold>
-bearer bearer_of(const RecordOrHold& r) {
-  return {r.subject, r.correlation, r.trace, r.principal};
-}
+bearer bearer_of(const journal_record& r) { return {r.subject, r.correlation, r.trace, r.principal}; }
 
 const address no_address;
 const trace_context no_trace;
@@ -132,7 +139,6 @@ constexpr bearer alone{unlike_any, unlike_any, no_trace, no_principal};
 
 // How something differs from its bearer. A varint, so a byte in most cases: what is rare has the high numbers. FROZEN.
 enum difference_flag : std::uint32_t {
-  is_compensating = 1,
   is_sampled = 2,
   other_trace_id = 4,
   other_span_id = 8,
@@ -150,7 +156,6 @@ enum difference_flag : std::uint32_t {
   is_sweep = 32768,
   other_principal = 65536,
   is_due_at_instant = 131072,
-  has_remote_asker = 262144,
 };
 constexpr unsigned conversation_flags =
     other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state | other_principal;
@@ -200,9 +205,8 @@ void read_trace(wire::reader& in, unsigned flags, trace_context& trace) {
 }
 
 // Reads the output of put_differences, and takes the other fields from the bearer.
-template <class MessageOrHold>
-void read_differences(wire::reader& in, unsigned flags, address& subject, MessageOrHold& own, const bearer& by, const type_catalog& types) {
-  read_address_or(in, (flags & other_subject) != 0, subject, by.subject, types);
+void read_differences(wire::reader& in, unsigned flags, stored_message& own, const bearer& by, const type_catalog& types) {
+  read_address_or(in, (flags & other_subject) != 0, own.from, by.subject, types);
   read_address_or(in, (flags & other_correlation) != 0, own.correlation, by.correlation, types);
   own.trace = by.trace;
   read_trace(in, flags, own.trace);
@@ -243,7 +247,6 @@ stored_call read_call(wire::reader& in) {
 void put_message(wire::writer& out, const stored_message& m, const bearer& by, const type_catalog& types) {
   const bearer own{m.from, m.correlation, m.trace, m.principal};
   unsigned flags = differences(own, by);
-  if (m.compensating) flags |= is_compensating;
   if (m.due_ms > 0) flags |= m.is_due_at_instant ? is_timer | is_due_at_instant : is_timer;
   if (m.ref.where.context != m.to.context) flags |= other_lane_context;
   if (m.first_id.sequence != 0) flags |= has_first_id;
@@ -268,12 +271,10 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
 }
 
 stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
-  const auto flags =
-      read_flags(in, conversation_flags | other_subject | is_compensating | is_timer | other_lane_context | has_first_id |
-                         has_first_history | has_call | is_external_fact | has_timer_name | cancels_timer | is_sweep | is_due_at_instant);
+  const auto flags = read_flags(in, conversation_flags | other_subject | is_timer | other_lane_context | has_first_id | has_first_history |
+                                        has_call | is_external_fact | has_timer_name | cancels_timer | is_sweep | is_due_at_instant);
   stored_message m;
-  read_differences(in, flags, m.from, m, by, types);
-  m.compensating = (flags & is_compensating) != 0;
+  read_differences(in, flags, m, by, types);
   if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
   if ((flags & other_lane_context) != 0) m.ref.where.context = read_context(in, types);
   if ((flags & has_first_id) != 0) m.first_id = read_message_id(in);
@@ -291,52 +292,46 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   return m;
 }
 
-// Only a hold has messages without a payload.
+// Only an intent has messages without a payload.
 stored_message read_whole_message(wire::reader& in, const bearer& by, const type_catalog& types) {
   auto m = read_message(in, by, types);
   if (!m.payload) throw decode_error("a message has no payload");
   return m;
 }
 
-void put_hold(wire::writer& out, const hold& h, const bearer& by, const type_catalog& types) {
-  const auto flags = differences(bearer_of(h), by) | (h.asker ? has_remote_asker : 0U);
-  out.varint(flags);
-  put_differences(out, flags, bearer_of(h), types);
-  out.byte(h.undo ? '\1' : '\0');
-  if (h.undo) encode_value(h.undo, out);
-  out.varint(h.messages.size());
-  for (const auto& m : h.messages) put_message(out, m, bearer_of(h), types);
-  if (!h.asker) return;
-  out.varint(h.asker->shard);
-  out.varint(h.asker->ask.epoch);
-  out.varint(h.asker->ask.number);
-  out.fixed64(h.asker->path);
-  put_context(out, h.asker->context, types);
-  out.varint(h.asker->id);
+void put_intent(wire::writer& out, const intent& i, const bearer& by, const type_catalog& types) {
+  out.byte(i.chain.has_value());
+  if (i.chain) put_chain_id(out, *i.chain);
+  put_address(out, i.root, types);
+  put_record_ref(out, i.reservation);
+  out.byte(static_cast<bool>(i.command));
+  if (i.command) encode_value(i.command, out);
+  out.varint(i.events.size());
+  for (const auto& e : i.events) encode_value(e, out);
+  out.varint(i.effects.size());
+  for (const auto& m : i.effects) put_message(out, m, by, types);
 }
 
-hold read_hold(wire::reader& in, const bearer& by, const type_catalog& types) {
-  hold h;
-  const auto flags = read_flags(in, conversation_flags | other_subject | has_remote_asker);
-  read_differences(in, flags, h.subject, h, by, types);
-  if (in.byte() != 0) h.undo = decode_value(in, types);
-  for (auto n = in.varint(); n > 0; --n) h.messages.push_back(read_message(in, bearer_of(h), types));
-  if ((flags & has_remote_asker) != 0)
-    h.asker = std::make_shared<const remote_asker>(
-        remote_asker{static_cast<shard_id>(in.varint()), {in.varint(), in.varint()}, in.fixed64(), read_context(in, types), in.varint()});
-  return h;
+intent read_intent(wire::reader& in, const bearer& by, const type_catalog& types) {
+  intent i;
+  if (in.byte() != 0) i.chain = read_chain_id(in);
+  read_address(in, i.root, types);
+  i.reservation = read_record_ref(in);
+  if (in.byte() != 0) i.command = decode_value(in, types);
+  for (auto n = in.varint(); n > 0; --n) i.events.push_back(decode_value(in, types));
+  for (auto n = in.varint(); n > 0; --n) i.effects.push_back(read_message(in, by, types));
+  return i;
 }
 
 // `Head`: a journal_record, or what has these members of it.
 template <class Head>
 void read_before_parts(Head& r, wire::reader& in, const type_catalog& types) {
-  const auto flags = read_flags(in, conversation_flags | is_compensating);
+  const auto flags = read_flags(in, conversation_flags);
   r.at.ms = static_cast<std::int64_t>(in.varint());
   read_address(in, r.subject, types);
   read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject, types);
   read_trace(in, flags, r.trace);
   if ((flags & other_principal) != 0) r.principal = read_principal(in);
-  r.compensating = (flags & is_compensating) != 0;
   r.previous = in.varint();
   r.version = in.varint();
   r.causation = in.varint();
@@ -347,56 +342,34 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     case part_event: r.events.push_back(decode_value(in, types)); break;
     case part_message: r.messages.push_back(read_whole_message(in, by, types)); break;
     case part_consumed: r.consumed.push_back(read_ref(in, types)); break;
-    case part_confirmed: r.confirmed.push_back(read_ref(in, types)); break;
+    case part_partner: r.partners.push_back(read_record_ref(in)); break;
     case part_fired: {
       const auto due = static_cast<std::int64_t>(in.varint());
       r.fired.emplace_back(due, read_message_id(in));
       break;
     }
-    case part_hold: r.held = read_hold(in, by, types); break;
+    case part_intent: r.intent = read_intent(in, by, types); break;
     case part_idempotency: r.idempotency = read_key(in); break;
     case part_dead_lettered: r.dead_lettered = decode_dead_letter(in.bytes(), types); break;
     case part_dead_letters_removed: r.dead_letters_removed.push_back(in.varint()); break;
     case part_arrived_from: r.arrived_from = static_cast<shard_id>(in.varint()); break;
     case part_cancelled: r.cancelled.push_back({static_cast<std::int64_t>(in.varint()), read_ref(in, types)}); break;
     case part_scheduled: r.scheduled = scheduled_time{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}}; break;
-    case part_cause: r.causes.push_back({static_cast<shard_id>(in.varint()), in.varint()}); break;
+    case part_cause: r.causes.push_back(read_record_ref(in)); break;
+    case part_verdict: r.verdict = read_chain_id(in); break;
+    case part_root: r.root = read_record_ref(in); break;
+    case part_asker_span: r.asker_span = in.fixed64(); break;
     default: throw decode_error("a record has an unknown part " + std::to_string(which));
   }
 }
 
 }  // namespace
 
-stored_message verdict_on(record_ref step, std::uint16_t context, bool discards) {
-  stored_message m;
-  m.ref.where = lane_to_shard(context, step.shard);
-  m.to.context = m.from.context = m.correlation.context = context;
-  m.payload = value::of(verdict{static_cast<std::int64_t>(step.sequence), discards});
-  return m;
+void put_chain_id(wire::writer& out, const chain_id& id) {
+  for (const auto n : {std::uint64_t{id.shard}, id.epoch, id.number}) out.varint(n);
 }
 
-std::vector<stored_message> discards_of(const hold& step) {
-  std::vector<stored_message> all;
-  for (const auto& m : step.messages)
-    if (const auto* const v = m.payload.as<verdict>(); v != nullptr && destination_shard(m.ref.where))
-      all.emplace_back(m).payload = value::of(verdict{v->hold, true});
-  return all;
-}
-
-journal_record record_of_verdict(const outbox_ref& where, const hold& step, bool discards, timestamp at) {
-  journal_record r;
-  r.partition = where.where.partition;
-  r.at = at;
-  r.subject = step.subject;
-  r.causation = where.id.sequence;
-  r.correlation = step.correlation;
-  r.trace = step.trace;
-  r.principal = step.principal;
-  (discards ? r.consumed : r.confirmed).push_back(where);
-  r.messages = discards ? discards_of(step) : step.messages;
-  std::erase_if(r.messages, [&](const stored_message& m) { return step.leaves_to_asker(m); });
-  return r;
-}
+chain_id read_chain_id(wire::reader& in) { return {static_cast<shard_id>(in.varint()), in.varint(), in.varint()}; }
 
 void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types) {
   put_message_id(out, m.ref.id);
@@ -414,19 +387,6 @@ stored_message decode_message(wire::reader& in, const type_catalog& types) {
   auto m = read_whole_message(in, nobody, types);
   m.ref.id = id;
   return m;
-}
-
-void encode_hold(const hold& h, wire::writer& out, const type_catalog& types) { put_hold(out, h, alone, types); }
-
-std::string encode_hold(const hold& h, const type_catalog& types) {
-  wire::writer out;
-  encode_hold(h, out, types);
-  return out.str();
-}
-
-hold decode_hold(std::string_view bytes, const type_catalog& types) {
-  wire::reader in(bytes);
-  return read_hold(in, nobody, types);
 }
 
 std::string encode_dead_letter(const dead_letter& d, const type_catalog& types) {
@@ -456,10 +416,9 @@ dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types
 
 void encode_body(const journal_record& r, wire::writer& out, const type_catalog& types) {
   const auto has_request = [](const stored_message& m) { return static_cast<bool>(m.call); };
-  out.reserve(std::ranges::any_of(r.held ? r.held->messages : r.messages, has_request) ? 2048 : 512);
+  out.reserve(std::ranges::any_of(r.messages, has_request) ? 2048 : 512);
   const auto own = bearer_of(r);
-  unsigned flags = differences(own, {r.subject, r.subject, no_trace, no_principal});
-  if (r.compensating) flags |= is_compensating;
+  const auto flags = differences(own, {r.subject, r.subject, no_trace, no_principal});
   out.varint(flags);
   out.varint(static_cast<std::uint64_t>(r.at.ms));
   put_address(out, r.subject, types);
@@ -475,12 +434,12 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
   for (const auto& e : r.events) encode_value(e, tagged(part_event));
   for (const auto& m : r.messages) put_message(tagged(part_message), m, own, types);
   for (const auto& c : r.consumed) put_ref(tagged(part_consumed), c, types);
-  for (const auto& c : r.confirmed) put_ref(tagged(part_confirmed), c, types);
+  for (const auto& p : r.partners) put_record_ref(tagged(part_partner), p);
   for (const auto& [due, id] : r.fired) {
     tagged(part_fired).varint(static_cast<std::uint64_t>(due));
     put_message_id(out, id);
   }
-  if (r.held) put_hold(tagged(part_hold), *r.held, own, types);
+  if (r.intent) put_intent(tagged(part_intent), *r.intent, own, types);
   if (r.idempotency) put_key(tagged(part_idempotency), *r.idempotency);
   if (r.dead_lettered) tagged(part_dead_lettered).bytes(encode_dead_letter(*r.dead_lettered, types));
   for (const auto id : r.dead_letters_removed) tagged(part_dead_letters_removed).varint(id);
@@ -493,10 +452,10 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
     tagged(part_scheduled).bytes(r.scheduled->name);
     out.varint(static_cast<std::uint64_t>(r.scheduled->due.ms));
   }
-  for (const auto& cause : r.causes) {
-    tagged(part_cause).varint(cause.shard);
-    out.varint(cause.sequence);
-  }
+  for (const auto& cause : r.causes) put_record_ref(tagged(part_cause), cause);
+  if (r.verdict) put_chain_id(tagged(part_verdict), *r.verdict);
+  if (r.root) put_record_ref(tagged(part_root), *r.root);
+  if (r.is_asked()) tagged(part_asker_span).fixed64(r.asker_span);
   tagged(part_end);
 }
 
@@ -519,9 +478,6 @@ journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std:
     m.ref.id = {sequence, ++index};
     if (m.causation == 0) m.causation = sequence;
   }
-  if (r.held)
-    for (auto& m : r.held->messages)
-      if (m.causation == 0) m.causation = sequence;
   return r;
 }
 
@@ -553,7 +509,6 @@ record_ptr read_foreign_record(wire::reader& in, const type_catalog& types) {
     trace_context trace;
     timestamp at;
     std::uint64_t previous, version, causation;
-    bool compensating;
     crema::principal principal;
   } r;
   read_before_parts(r, in, types);

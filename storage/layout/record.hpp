@@ -18,7 +18,6 @@
 #include <crema/record.hpp>
 #include "core/encoding/codec.hpp"
 #include "core/messages/owner_claim.hpp"
-#include "core/messages/verdict.hpp"
 #include "core/ports/feed_source.hpp"
 #include "core/queries/stored.hpp"
 
@@ -75,6 +74,8 @@ struct outbox_ref {
   lane where;
   message_id id;
   bool is_call() const noexcept { return where.partition == call_partition; }
+  /// Whether it stands for a record itself (journal_record::is_open). The messages of a record count from 1.
+  bool is_open_record() const noexcept { return id.index == 0; }
   friend auto operator<=>(const outbox_ref&, const outbox_ref&) = default;
   friend std::size_t hash_value(const outbox_ref& r) noexcept { return r.id.sequence ^ std::uint64_t{r.id.index} << 48U; }
 };
@@ -95,13 +96,12 @@ struct stored_message {
   std::uint64_t causation = 0;  ///< sequence of the record whose event made it; 0 before that is appended
   address correlation;          ///< the aggregate with which the conversation began
   trace_context trace;
-  bool compensating = false;        ///< part of undoing a failed chain: views skip its effects
   bool is_external_fact = false;    ///< a call's result or a webhook
   bool is_due_at_instant = false;   ///< of a timer: a change of the clock does not move `due_ms`
   std::int64_t due_ms = 0;          ///< > 0: a timer, not deliverable before this wall-clock time
   message_id first_id;              ///< its earlier id, in the source shard or as a dead letter; else 0
   std::uint64_t first_history = 0;  ///< of a restored or relayed notification: the history to which `first_id` belongs; else 0
-  value payload;                    ///< empty only in a hold: the step cancels the timer `timer_name`
+  value payload;                    ///< empty only in an intent: the step cancels the timer `timer_name`
   std::string timer_name{};         ///< of a timer with a name, also once it has fired
   /// Set for a sweep, whose `to` has no number. The position at which it resumes in the finder's index keys, after their common prefix.
   std::shared_ptr<const std::string> sweep_cursor{};
@@ -127,42 +127,23 @@ struct scheduled_time {
   timestamp due;
 };
 
-/// Names an ask that leaves its shard. The ids of one shard's asks increase, also from one leader to the next.
-struct ask_id {
-  std::uint64_t epoch = 0;  ///< the sequence of a record that the asker's leader has committed
+/// Names one attempt of a chain.
+struct chain_id {
+  shard_id shard = 0;       ///< of its root, which decides whether it commits
+  std::uint64_t epoch = 0;  ///< the sequence at which the run of that shard's leader began
   std::uint64_t number = 0;
-  friend auto operator<=>(const ask_id&, const ask_id&) = default;
+  friend auto operator<=>(const chain_id&, const chain_id&) = default;
 };
 
-/// The caller of a step, if it lives in another shard (docs/adr/0137).
-struct remote_asker {
-  shard_id shard = 0;
-  ask_id ask;
-  std::uint64_t path = 0;  ///< the same for each attempt of this ask, also when its request or message is retried
-  std::uint16_t context = 0;
-  std::uint64_t id = 0;
+/// A partner's step whose chain has its root in another shard, and has not ended (docs/adr/0001). It is no fact, and no reader sees it.
+struct intent {
+  std::optional<chain_id> chain;        ///< nullopt: a restore has found that it committed, and the next start records it
+  address root;                         ///< of that chain, without its key
+  record_ref reservation;               ///< the record that has reserved the number of its asker
+  value command;                        ///< set if it may overlap: it is decided again when it commits
+  std::vector<value> events;            ///< as they were decided
+  std::vector<stored_message> effects;  ///< its timers and calls. The other messages follow from its events
 };
-
-/// A step taken for a caller that has not recorded its own step yet. Undone unless a record confirms it. Holds back the step's messages.
-struct hold {
-  address subject;  ///< whose step it is
-  address correlation;
-  trace_context trace;
-  value undo;  ///< command to the same aggregate; empty: nothing needs undoing
-  std::vector<stored_message> messages;
-  crema::principal principal{};
-  std::shared_ptr<const remote_asker> asker{};  ///< set: only that shard can end it, also after a restart
-
-  /// Whether the asker's record carries this message itself, as it would in one shard, because the receiver lives there.
-  bool leaves_to_asker(const stored_message& m) const noexcept {
-    return asker && destination_shard(m.ref.where) == asker->shard && !m.sweep_cursor && m.payload.as<verdict>() == nullptr;
-  }
-};
-
-/// The message that ends the hold `step` of an aggregate of `context`.
-stored_message verdict_on(record_ref step, std::uint16_t context, bool discards);
-/// What must leave if the step is undone or discarded: a discard for each step in another shard that it has confirmed.
-std::vector<stored_message> discards_of(const hold& step);
 
 /// How a dead letter was originally delivered. FROZEN: the numbers are on disk.
 enum class dead_letter_kind : std::uint8_t {
@@ -212,39 +193,48 @@ struct journal_record {
   std::uint64_t version = 0;   ///< of the aggregate after it; a record without events leaves it as it was
   std::vector<value> events;
   std::vector<stored_message> messages;
-  std::vector<outbox_ref> consumed;                        ///< messages and holds that this record completes
-  std::vector<outbox_ref> confirmed;                       ///< holds of partners that this record makes final
+  std::vector<outbox_ref> consumed;                        ///< messages and open records that this record completes
   std::vector<std::pair<std::int64_t, message_id>> fired;  ///< timers (due, id) that this record turned into messages
-  std::vector<cancelled_timer> cancelled;                  ///< timers that this step, or one that it confirms, replaces or cancels
+  std::vector<cancelled_timer> cancelled;                  ///< timers that this step replaces or cancels
   boxed<scheduled_time> scheduled;                         ///< set: its message is that schedule's command
-  std::optional<hold> held;                                ///< set: this step itself waits for its caller's record
   std::optional<idempotency_key> idempotency;
   boxed<dead_letter> dead_lettered;
   std::vector<std::uint64_t> dead_letters_removed;  ///< dead letters taken away
   std::optional<shard_id> arrived_from;             ///< set: its messages came from that shard, in their order there
   std::uint64_t causation = 0;                      ///< sequence of the record that made the handled message; 0 for a caller's request
-  /// With several shards: the records that it depends on and that no other member names, such as a partner's in another shard.
+  /// With several shards: the records that it depends on and that no other member names, such as one that a partner has read.
   std::vector<record_ref> causes;
   shard_id shard = 0;  ///< not stored; set by readers of several shards
   address correlation;
   trace_context trace;
-  bool compensating = false;
   crema::principal principal{};
 
+  // A chain's records in one shard follow each other in one commit. The root's comes first.
+  std::vector<record_ref> partners;  ///< of a root: the other steps of its chain. Of a step in another shard: its intent
+  std::optional<chain_id> verdict;   ///< of a root: other shards must learn that this chain has committed
+  std::optional<record_ref> root;    ///< of a partner's step
+  std::uint64_t asker_span = 0;      ///< of a partner's step or intent: the span id of the step that has asked it
+  boxed<storage::intent> intent;     ///< set: it has no events or messages of its own
+
+  bool is_asked() const noexcept { return asker_span != 0; }
+  /// Whether it has an entry in the outbox until a later record consumes it: an intent until its chain ends, and a verdict until all
+  /// shards have carried it out.
+  bool is_open() const noexcept { return intent || verdict; }
+  /// The place of that entry.
+  outbox_ref open_ref() const noexcept { return {{subject.context, partition}, {sequence, 0}}; }
+  /// Its events, or those of its intent.
+  const std::vector<value>& decided_events() const noexcept { return intent ? intent->events : events; }
+  /// Whether it writes the state row of its subject, and is linked by `previous`.
+  bool writes_row() const noexcept { return !events.empty() || idempotency; }
   /// True for a filler record, which belongs to no aggregate. Sequences before it may have been skipped to catch up with other shards.
   bool skips() const noexcept { return events.empty() && subject.id == 0 && subject.key.empty(); }
   /// Whether the subject's number counts as allocated. A message that recorded nothing may have named any number.
   bool proves_number() const noexcept { return version > 0 || !subject.key.empty(); }
   /// Sequence numbers the record takes up.
   std::uint64_t width() const noexcept { return events.empty() ? 1 : events.size(); }
-  /// The place in the outbox of this step's own hold.
-  outbox_ref hold_ref() const noexcept { return {{subject.context, partition}, {sequence, 0}}; }
 };
 
 using record_ptr = std::shared_ptr<const journal_record>;
-
-/// The record that carries out a verdict in the partner's shard. `where`: the hold's place in the outbox.
-journal_record record_of_verdict(const outbox_ref& where, const hold& step, bool discards, timestamp at);
 
 /// A key or an id, as it is stored.
 template <std::size_t N>
@@ -252,12 +242,12 @@ std::string_view as_bytes(const std::array<std::uint8_t, N>& id) noexcept {
   return {reinterpret_cast<const char*>(id.data()), N};
 }
 
-/// Visits the record's messages, including those in its hold and its dead letter.
+/// Visits the record's messages, including those in its intent and its dead letter.
 template <class Record, class Visit>
 void for_each_message(Record& r, Visit visit) {
   for (auto& m : r.messages) visit(m);
-  if (r.held)
-    for (auto& m : r.held->messages) visit(m);
+  if (r.intent)
+    for (auto& m : r.intent->effects) visit(m);
   if (r.dead_lettered) visit(r.dead_lettered->message);
 }
 
@@ -265,8 +255,6 @@ void for_each_message(Record& r, Visit visit) {
 template <class Visit>
 void for_each_address(journal_record& r, Visit visit) {
   for (auto* const a : {&r.subject, &r.correlation}) visit(*a);
-  if (r.held)
-    for (auto* const a : {&r.held->subject, &r.held->correlation}) visit(*a);
   for_each_message(r, [&](stored_message& m) {
     for (auto* const a : {&m.to, &m.from, &m.correlation}) visit(*a);
   });
@@ -277,7 +265,7 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
 std::string encode_body(const journal_record& r, const type_catalog& types);
 /// Throws decode_error. Sets the refs of the messages.
 journal_record decode_body(std::uint64_t sequence, std::uint16_t partition, std::string_view body, const type_catalog& types);
-/// Decodes a record's events but not its messages and holds, which take most of the time. Throws decode_error.
+/// Decodes a record's events but not its messages, which take most of the time. Throws decode_error.
 record_head decode_head(std::uint64_t sequence, std::string_view body, const type_catalog& types);
 /// Takes the first event off record_head::encoded. Throws decode_error.
 value decode_next_event(std::string_view& encoded, const type_catalog& types);
@@ -287,13 +275,12 @@ void put_foreign_record(wire::writer& out, const journal_record& r, const type_c
 /// Throws decode_error.
 record_ptr read_foreign_record(wire::reader& in, const type_catalog& types);
 
+void put_chain_id(wire::writer& out, const chain_id& id);
+chain_id read_chain_id(wire::reader& in);
+
 void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types);
 void encode_message(const stored_message& m, std::string& out, const type_catalog& types);
 stored_message decode_message(wire::reader& in, const type_catalog& types);
-
-void encode_hold(const hold& h, wire::writer& out, const type_catalog& types);
-std::string encode_hold(const hold& h, const type_catalog& types);
-hold decode_hold(std::string_view bytes, const type_catalog& types);
 
 std::string encode_dead_letter(const dead_letter& d, const type_catalog& types);
 dead_letter decode_dead_letter(std::string_view bytes, const type_catalog& types);

@@ -13,7 +13,9 @@ namespace {
 std::vector<record_ref> dependencies_of(const journal_record& r) {
   auto all = r.causes;
   if (r.arrived_from) all.push_back({*r.arrived_from, r.messages.back().first_id.sequence});
-  if (r.held && r.held->asker) all.push_back({r.held->asker->shard, r.held->asker->ask.epoch});  // which has reserved the asker's number
+  if (r.root) all.push_back(*r.root);
+  if (r.verdict) all.insert(all.end(), r.partners.begin(), r.partners.end());
+  if (r.intent && r.intent->chain) all.insert(all.end(), {r.intent->reservation, {r.intent->chain->shard, r.intent->chain->epoch}});
   return all;
 }
 
@@ -58,7 +60,8 @@ restore_cut choose_cut(std::span<const store* const> shards, const system_declar
     if (raw.sequence < common) continue;
     if (!raw.intact()) return {};
     const auto r = decode_body(raw.sequence, raw.partition, raw.body, types);
-    const auto needed = dependencies_of(r);
+    auto needed = dependencies_of(r);
+    std::erase_if(needed, [&](const record_ref& d) { return d.shard == shard && d.sequence > r.sequence; });  // they are cut with it
     const auto lacking_in = [&](const restore_cut& cut) {
       return std::ranges::find_if(needed, [&](const record_ref& d) { return d.sequence >= cut.ends.at(d.shard); });
     };
@@ -70,7 +73,7 @@ restore_cut choose_cut(std::span<const store* const> shards, const system_declar
     all.inconsistencies.push_back({log.offset_of(*next), describe_inconsistency(r, lost->shard, system)});
     const auto note = [&](const address& a) { all.last_numbers[a.context] = std::max(all.last_numbers[a.context], a.id); };
     note(r.correlation);
-    if (r.held && r.held->asker) note({r.held->asker->context, r.held->asker->id, {}});
+    if (r.intent) note(r.intent->root);
     for (const auto& m : r.messages) note(m.correlation), note(m.from);
   }
   return choice == cut_choice::keeps_all || (omitted.is_long() && !inconsistent.is_long()) ? all : consistent;

@@ -88,18 +88,17 @@ class clock_check {
 };
 
 std::string name_of(const message_id& id) { return std::to_string(id.sequence) + "-" + std::to_string(id.index); }
-std::string name_of(const outbox_ref& r) { return r.id.index == 0 ? "step " + std::to_string(r.id.sequence) : "message " + name_of(r.id); }
+std::string name_of(const outbox_ref& r) {
+  return r.is_open_record() ? "record " + std::to_string(r.id.sequence) : "message " + name_of(r.id);
+}
 
-// Whether an entry of the outbox or the timers (a flag, then a hold or a message) is what its record has. It is read and written again, so
-// that what an older crema wrote compares equal when it says the same.
+// Whether an entry of the outbox or the timers (a flag, then a message unless it stands for an open record) is what its record has. It is
+// read and written again, so that what an older crema wrote compares equal when it says the same.
 bool is_as_recorded(const verify_context& in, const message_id& id, std::string_view entry) {
   const auto r = read_record(in.now, id.sequence, in.types);
   if (!r) return false;
   wire::reader bytes(entry);
-  if (const auto flag = bytes.byte(); flag != 0) {
-    const auto stored = encode_hold(decode_hold(bytes.rest(), in.types), in.types);
-    return flag == 1 && id.index == 0 && r->held && stored == encode_hold(*r->held, in.types);
-  }
+  if (const auto flag = bytes.byte(); flag != 0) return flag == 1 && bytes.done() && id.index == 0 && r->is_open();
   std::string stored, recorded;
   encode_message(decode_message(bytes, in.types), stored, in.types);
   if (id.index > 0 && id.index <= r->messages.size()) encode_message(r->messages[id.index - 1], recorded, in.types);
@@ -127,10 +126,10 @@ void compare_table(const verify_context& in, table t, const Map& expected, KeyOf
 // The order of the records, and what they leave over: messages, timers, dead letters, counters.
 class log_check {
  public:
-  explicit log_check(const verify_context& in) : in_(in), is_one_of_several_(read_shard_position(in.now).shards > 1) {}
+  explicit log_check(const verify_context& in) : in_(in), place_(read_shard_position(in.now)) {}
 
   void take(const journal_record& r) {
-    if (r.sequence != next_ && !(r.sequence > next_ && (is_one_of_several_ || r.skips())))
+    if (r.sequence != next_ && !(r.sequence > next_ && (place_.shards > 1 || r.skips())))
       in_.fault(place_of(r) + (r.sequence > next_ ? " comes after a gap: the record at offset " + std::to_string(next_) + " is missing."
                                                   : " begins within the record before it."));
     next_ = std::max(next_, r.sequence + r.width());
@@ -168,19 +167,21 @@ class log_check {
       last = r.messages.back().first_id;
     }
     if (r.scheduled) last_due_[r.scheduled->name] = r.scheduled->due;
-    if (r.held) outbox_.insert(r.hold_ref());
-    if (const auto* const asker = r.held ? r.held->asker.get() : nullptr)
-      ask_marks_[asker->shard] = std::max(ask_marks_[asker->shard], asker->ask);
+    if (r.is_open()) outbox_.insert(r.open_ref());
+    check_chain(r);
     if (r.dead_lettered) dead_letters_.insert(r.sequence);
   }
 
+  void check_chain(const journal_record& r) {
+    owed_.erase(r.sequence);
+    for (const auto& partner : r.partners)
+      if (partner.shard == place_.shard) owed_.emplace(partner.sequence, r.sequence);
+  }
+
   void consume(const journal_record& r) {
-    const auto take_out = [&](const outbox_ref& ref) {
+    for (const auto& ref : r.consumed)
       if (outbox_.erase(ref) == 0)
         in_.fault(place_of(r) + " completes " + name_of(ref) + ", which was not outstanding: it was already completed, or never sent.");
-    };
-    for (const auto& ref : r.consumed) take_out(ref);
-    for (const auto& ref : r.confirmed) take_out(ref);
     for (const auto& [due, id] : r.fired)
       if (timers_.erase({due, id}) == 0) in_.fault(place_of(r) + " fires timer " + name_of(id) + ", which was not set.");
     for (const auto& [due, ref] : r.cancelled)
@@ -191,6 +192,8 @@ class log_check {
   }
 
   void check_end() const {
+    for (const auto& [partner, root] : owed_)
+      in_.fault("The chain of record " + std::to_string(root) + " lacks its step at offset " + std::to_string(partner) + ".");
     const auto end = next_sequence(in_.now);
     if (end != next_)
       in_.fault("The next offset should be " + std::to_string(end) + ", but the journal ends before " + std::to_string(next_) + ".");
@@ -251,10 +254,6 @@ class log_check {
       if (read_arrivals(in_.now, lane.first, in_.types.contexts[lane.second]) != last)
         in_.fault("The stored position of messages from shard " + std::to_string(lane.first) +
                   " differs from the journal: a message would be consumed twice, or not at all.");
-    for (const auto& [from, highest] : ask_marks_)
-      if (read_ask_mark(in_.now, from) != highest)
-        in_.fault("The stored mark of the asks from shard " + std::to_string(from) +
-                  " differs from the journal: one could be carried out twice.");
   }
 
   void check_schedules() const {
@@ -264,15 +263,15 @@ class log_check {
   }
 
   const verify_context& in_;
-  const bool is_one_of_several_;  // shards: others may have what lies between two records
+  const shard_position place_;  // other shards may have what lies between two records
   // What is outstanding.
   boost::unordered_flat_set<outbox_ref> outbox_;
   std::set<std::pair<std::int64_t, message_id>> timers_;  // due, and name
   std::set<std::uint64_t> dead_letters_;
   std::map<std::uint16_t, std::uint64_t> highest_;                    // number seen, by context
   std::map<std::pair<shard_id, std::uint16_t>, message_id> arrived_;  // the last from a shard for a context
-  std::map<shard_id, ask_id> ask_marks_;
-  std::map<std::string, timestamp> last_due_;  // by schedule
+  std::map<std::uint64_t, std::uint64_t> owed_;                       // steps that must follow, with their roots
+  std::map<std::string, timestamp> last_due_;                         // by schedule
   std::uint64_t next_ = 1;
 };
 

@@ -76,8 +76,9 @@ class cross_shard_check {
 
   void count(const journal_record& r, shard_id shard) {
     if (r.sequence < cut_) {
-      outstanding_ += std::ssize(r.messages) + (r.held ? 1 : 0);
-      outstanding_ -= std::ssize(r.consumed) + std::ssize(r.confirmed) + std::ssize(r.fired) + std::ssize(r.cancelled);
+      outstanding_ += std::ssize(r.messages) + (r.is_open() ? 1 : 0);
+      outstanding_ -= std::ssize(r.consumed) + std::ssize(r.fired) + std::ssize(r.cancelled);
+      outstanding_ += std::ranges::count_if(r.partners, [this](const record_ref& p) { return p.sequence >= cut_; });
       has_given_up_ = has_given_up_ || r.dead_lettered;
       for (const auto& e : r.events) in_cut_.count(e, r.subject.id, r.at);
     }
@@ -128,7 +129,7 @@ class cross_shard_check {
 
   std::uint64_t cut_ = std::numeric_limits<std::uint64_t>::max();  // the sequence that all shards have reached
   book_sums in_cut_{system_, verify_aggregates_max};
-  std::int64_t outstanding_ = 0;  // messages, holds and timers
+  std::int64_t outstanding_ = 0;  // messages, open records and timers
   bool has_given_up_ = false;
   std::vector<std::optional<stored_books>> stored_;
   std::deque<book_sums> counted_;  // by shard: what its stored books should be

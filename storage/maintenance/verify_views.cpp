@@ -213,8 +213,7 @@ class view_check final : public rows_check {
 
   void take(const std::shared_ptr<const journal_record>& record) override try {
     if (has_ended_ || record->sequence >= position_) return;
-    for (const auto& r : is_shown_already_ ? visible_records::records{record} : shown_.receive_batch(record))
-      shown_.show(*r, [this](const view_declaration&) -> row_store& { return rows_; });
+    shown_.show(*record, [this](const view_declaration&) -> row_store& { return rows_; });
     if (rows_.changes() >= std::min(changes_per_match, rows_max_)) rows_.match_changed_rows(rows_max_);
   } catch (const std::exception& e) {
     in_.fault("The view '" + view_.name + "' cannot apply " + place_of(*record) + " and was not compared: " + e.what() + ".");
@@ -238,9 +237,8 @@ class view_check final : public rows_check {
   const std::uint64_t position_;
   const std::size_t rows_max_;
   row_differences* const differences_;
-  visible_records shown_;
+  view_group shown_;
   expected_rows rows_;
-  const bool is_shown_already_ = spans_shards(view_, read_shard_position(in_.now));
   bool has_ended_ = false;
 };
 

@@ -25,7 +25,7 @@ class view_writer {
  private:
   struct view_build {
     view_build(const view_writer& all, const view_declaration& v, const job_options& job)
-        : declared(v), made({&v}, all.store_, all.journal_.types()), stage(job) {}
+        : declared(v), made({&v}, all.store_), stage(job) {}
 
     const view_declaration& declared;
     projection made;

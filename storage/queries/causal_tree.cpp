@@ -1,6 +1,8 @@
 #include "storage/queries/causal_tree.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -13,8 +15,6 @@
 namespace crema::storage {
 
 namespace {
-
-using caused_by = std::map<std::uint64_t, std::vector<causal_step>>;  // by the sequence of the record whose event made them
 
 // Actors that belong to no partition write into the first: the call dispatchers, and arrivals from other shards.
 constexpr std::uint16_t calls_partition = 0, arrivals_partition = 0;
@@ -133,15 +133,6 @@ class shard_reader {
     return find(where, ref.id.sequence, bytes_of(ref.id), [&](const journal_record& r) { return holds(r.consumed, ref); });
   }
 
-  record_ptr find_confirmer(const journal_record& held) {
-    const auto ref = held.hold_ref();
-    const auto confirms = [&](const journal_record& r) { return holds(r.confirmed, ref); };
-    const auto home =
-        held.held->asker ? held.partition : partition_of(held.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size()));
-    if (auto r = find(home, held.sequence, bytes_of(ref.id), confirms)) return r;
-    return home == held.partition ? nullptr : find(held.partition, held.sequence, bytes_of(ref.id), confirms);
-  }
-
   bool waits(const outbox_ref& ref) const { return s_.get(table::outbox, outbox_key(ref, all_.types)).has_value(); }
 
   // Notes where the conversation of `r` begins. Returns false if its older part is cut off.
@@ -161,9 +152,7 @@ class shard_reader {
   // The record is null at the beginning of a conversation.
   std::pair<shard_id, record_ptr> cause_of(const journal_record& r) {
     if (fires_timer(r)) return {};
-    if (r.held) return {shard_, waits(r.hold_ref()) ? nullptr : find_confirmer(r)};
-    if (r.events.empty() && !r.confirmed.empty() && !r.causes.empty() && all_.can_read(r.causes.front().shard))  // a verdict
-      return {r.causes.front().shard, shard_reader(all_, r.causes.front().shard).load(r.causes.front().sequence)};
+    if (r.root) return {r.root->shard, all_.can_read(r.root->shard) ? shard_reader(all_, r.root->shard).load(r.root->sequence) : nullptr};
     if (r.causation == 0) return {};
     if (!r.dead_letters_removed.empty()) return {shard_, load(r.dead_letters_removed.front())};
     // The record that carried the message may be later than its cause: that of a timer, a replay or an arrival.
@@ -196,72 +185,60 @@ class shard_reader {
     }
     causal_step step;
     step.subject = r->subject;
-    if (r->held)
+    if (r->is_asked())
       step.cause = step_cause::ask;
     else if (!r->consumed.empty())
       step.cause = step_cause::message;  // whose sender is not in the journal, or beyond the limit
     expand(step, r);
-    if (r->held) add_undo(step, *r);
-    return step;
-  }
-
-  caused_by follow_messages(const journal_record& r) {
-    caused_by caused;
-    for (const auto& m : r.messages) {
-      if (const auto* const v = m.payload.as<verdict>()) {
-        const auto to = destination_shard(m.ref.where).value_or(shard_);
-        if (auto asked = v->discards || !all_.can_read(to) ? std::nullopt : shard_reader(all_, to).asked_step(v->sequence()))
-          caused[m.causation].push_back(std::move(*asked));
-      } else if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_})) {
-        caused[m.causation].push_back(follow(m, r.at));
-      } else {
-        all_.complete = false;
-      }
-    }
-    return caused;
-  }
-
-  // A step that an asker in another shard has confirmed. Its messages leave with the record of that verdict.
-  std::optional<causal_step> asked_step(std::uint64_t sequence) {
-    const auto held = sequence != 0 ? load(sequence) : nullptr;
-    if (!held || !held->held) return std::nullopt;
-    ++all_.steps;
-    const auto confirmer = waits(held->hold_ref()) ? nullptr : find_confirmer(*held);
-    auto caused = confirmer ? follow_messages(*confirmer) : caused_by();
-    causal_step step;
-    step.cause = step_cause::ask;
-    receive_batch(step, held, caused);
     return step;
   }
 
   void expand(causal_step& step, const record_ptr& r) {
     ++all_.steps;
-    auto caused = follow_messages(*r);
-    receive_batch(step, r, caused);
-    // Messages of a partner whose record was not found become children of this step.
-    for (auto& [sequence, steps] : caused) std::move(steps.begin(), steps.end(), std::back_inserter(step.steps));
-    if (r->dead_lettered) follow_dead_letter(step, *r);
-  }
-
-  // The record, the partners' steps that it confirmed, and what each of these caused: all of it was sent with this record.
-  void receive_batch(causal_step& step, const record_ptr& r, caused_by& caused) {
     step.record = r;
     step.shard = shard_;
     if (all_.shards.size() > 1) step.node = read_leader_at(s_, r->sequence);
     step.state = step_state::recorded;
     step.subject = r->subject;
-    for (const auto& ref : r->confirmed) {
-      const auto partner = load(ref.id.sequence);
-      if (!partner) continue;
-      ++all_.steps;
-      auto& asked = step.steps.emplace_back();
-      asked.cause = step_cause::ask;
-      receive_batch(asked, partner, caused);
+    add_partners(step, *r);
+    for (const auto& m : r->messages) {
+      if (all_.steps < limits_.steps_max || all_.consumers.contains({m.ref.id, shard_}))
+        step.steps.push_back(follow(m, r->at));
+      else
+        all_.complete = false;
     }
-    const auto own = caused.find(r->sequence);
-    if (own == caused.end()) return;
-    std::move(own->second.begin(), own->second.end(), std::back_inserter(step.steps));
-    caused.erase(own);
+    if (r->dead_lettered) follow_dead_letter(step, *r);
+  }
+
+  // Puts each step of the root's chain beneath the one that has asked it. If that one has recorded nothing, it goes beneath the root.
+  void add_partners(causal_step& step, const journal_record& root) {
+    std::vector<std::pair<record_ptr, causal_step>> asked;
+    for (const auto& [shard, sequence] : root.partners)
+      if (const auto r = all_.can_read(shard) ? shard_reader(all_, shard).load(sequence) : nullptr)
+        asked.emplace_back(r, shard_reader(all_, shard).asked_step(r));
+    const auto span_of = [](const auto& one) { return std::bit_cast<std::uint64_t>(one.first->trace.span_id); };
+    const auto move_into = [&](causal_step& asker, const auto& is_its, const auto& self) -> void {
+      std::vector<causal_step> own;
+      for (auto& one : asked) {
+        if (!is_its(one.first->asker_span)) continue;
+        const std::function<bool(std::uint64_t)> is_beneath = [span = span_of(one)](std::uint64_t other) { return other == span; };
+        self(one.second, is_beneath, self);
+        own.push_back(std::move(one.second));
+      }
+      asker.steps.insert(asker.steps.begin(), std::make_move_iterator(own.begin()), std::make_move_iterator(own.end()));
+    };
+    const std::function<bool(std::uint64_t)> is_at_top = [&](std::uint64_t span) { return std::ranges::count(asked, span, span_of) == 0; };
+    move_into(step, is_at_top, move_into);
+  }
+
+  // `r` is a partner's step, or its intent.
+  causal_step asked_step(const record_ptr& r) {
+    causal_step step;
+    step.cause = step_cause::ask;
+    step.subject = r->subject;
+    step.shard = shard_;
+    r->intent ? arrive(step, r->open_ref(), r->subject) : expand(step, r);
+    return step;
   }
 
   causal_step follow(const stored_message& m, timestamp sent) {
@@ -349,9 +326,6 @@ class shard_reader {
     const auto own = m.ref.where.partition;
     auto r = find(own, last_before({m.due_ms}, id.sequence), bytes_of(id), ends);
     if (!r) r = find(own, id.sequence, bytes_of(id), ends);
-    // A caller may have cancelled it: probably the one with which its conversation began.
-    const auto callers = partition_of(m.correlation, all_.partitions, static_cast<shard_id>(all_.shards.size()));
-    if (!r && callers != own && !m.timer_name.empty()) r = find(callers, id.sequence, bytes_of(id), ends);
     std::swap(all_.records_left, all_.timer_records_left);
     all_.complete = was_complete;
     return r;
@@ -411,21 +385,6 @@ class shard_reader {
     return found;
   }
 
-  // A step that no caller's record confirmed. While its hold is in the outbox, the caller may still do so.
-  void add_undo(causal_step& step, const journal_record& held) {
-    if (waits(held.hold_ref())) return;
-    causal_step undo;
-    undo.cause = step_cause::undo;
-    undo.subject = held.subject;
-    if (held.held->undo) undo.message = held.held->undo.type().name;
-    undo.queued = held.at;
-    undo.sender = held.held->trace;
-    undo.shard = shard_;
-    arrive(undo, held.hold_ref(), held.subject);
-    step.undone = undo.state != step_state::unknown;
-    step.steps.push_back(std::move(undo));
-  }
-
   void follow_dead_letter(causal_step& step, const journal_record& r) {
     step.state = step_state::dead;
     if (s_.get(table::deadletters, number_key(r.sequence))) return;
@@ -457,8 +416,7 @@ class shard_reader {
 }  // namespace
 
 std::string_view name_of(step_cause c) noexcept {
-  constexpr std::string_view names[] = {"request",      "ask",    "message", "timer",  "undo",
-                                        "notification", "replay", "call",    "result", "webhook"};
+  constexpr std::string_view names[] = {"request", "ask", "message", "timer", "notification", "replay", "call", "result", "webhook"};
   return names[static_cast<std::size_t>(c)];
 }
 

@@ -1,8 +1,8 @@
 // Reads causal trees from the journal: one tree of steps for each conversation in which an aggregate took part.
 //
 // Start here. A step is one aggregate's record and its cause. The edges come from the journal: the receiver's record consumes a message,
-// the caller's record confirms its partners' holds or sends them its verdict, and an undo consumes an unconfirmed hold. From each of the
-// aggregate's records, the search climbs to the start of the conversation and then descends.
+// and the root of a chain and its partners name each other. From each of the aggregate's records, the search climbs to the start of the
+// conversation and then descends.
 //
 // A timer ends its conversation, and starts a new one when it fires (docs/adr/0016). Only the aggregate's own timers are followed.
 //
@@ -31,7 +31,6 @@ enum class step_cause : std::uint8_t {
   ask,           ///< a partner's chain; the journal does not keep the command
   message,       ///< a policy's command
   timer,         ///< a command that the aggregate set for itself
-  undo,          ///< the caller did not confirm the step
   notification,  ///< to a person
   replay,        ///< a dead letter that was sent again
   call,          ///< to an external service; its record is the one that carries its result
@@ -58,11 +57,10 @@ struct causal_step {
   address subject;
   std::string_view message;                      ///< type name of the command; empty where the journal does not say
   std::optional<timestamp> queued;               ///< when it was sent: its cause's record, or the timer's end
-  std::optional<trace_context> sender;           ///< the span that sent it; the journal keeps it for durable messages and undos
+  std::optional<trace_context> sender;           ///< the span that sent it; the journal keeps it for durable messages
   std::optional<trace_context> previous_trace;   ///< of a timer that starts a conversation: the span that set it
   std::optional<trace_context> next_trace;       ///< of a timer that has fired: the trace that it started
   std::int64_t due_ms = 0;                       ///< wall clock; > 0: of a timer
-  bool undone = false;                           ///< pending, then taken back
   std::shared_ptr<const journal_record> record;  ///< null where nothing is recorded or found
   shard_id shard = 0;                            ///< where the record is, and its sequence counts; without one, where the message waits
   std::string node;                              ///< that wrote the record; empty with one shard, and where that is not known

@@ -117,7 +117,7 @@ build_state build::clear(commit_item& item, std::uint64_t size) const {
 // A lost thread would keep a snapshot on its stack for ever. So the records are read first, and the projection stays a member.
 build_state build::fill_view(commit_item& item, std::uint64_t size) try {
   if (spans_shards(*declared_->view, place_)) return state_.entering(build_phase::complete);  // its first shard has its rows
-  if (!view_) view_ = std::make_unique<projection>(std::vector{declared_->view}, store_, types_);
+  if (!view_) view_ = std::make_unique<projection>(std::vector{declared_->view}, store_);
   auto state = state_;
   journal_follower log(types_, view_->position());
   const auto some = [&] {

@@ -30,13 +30,6 @@ bool takes_personal_data(const view_declaration& view) {
 
 record_ptr reduced_for(const view_declaration& view, const journal_record& whole) {
   const auto is_projected = [&](const value& e) { return view.projection_of(e.type()) != nullptr; };
-  const auto verdicts_in = [](const std::vector<stored_message>& messages) {
-    std::vector<stored_message> all;
-    for (const auto& m : messages)
-      if (const auto* const v = m.payload.as<verdict>())
-        all.emplace_back(verdict_on({0, v->sequence()}, m.to.context, v->discards)).ref = m.ref;
-    return all;
-  };
   const auto r = std::make_shared<journal_record>();
   r->shard = whole.shard;
   r->sequence = whole.sequence;
@@ -46,15 +39,12 @@ record_ptr reduced_for(const view_declaration& view, const journal_record& whole
   r->previous = whole.previous;
   r->version = whole.version;
   r->causation = whole.causation;
-  r->compensating = whole.compensating;
   r->consumed = whole.consumed;
-  r->confirmed = whole.confirmed;
+  r->root = whole.root;
   r->fired = whole.fired;
   r->causes = whole.causes;
-  r->messages = verdicts_in(whole.messages);
   if (whole.arrived_from)
     for (const auto& m : whole.messages) r->causes.push_back({*whole.arrived_from, m.first_id.sequence});
-  if (whole.held) r->held = hold{r->subject, r->subject, {}, {}, verdicts_in(whole.held->messages), {}, whole.held->asker};
   if (std::ranges::none_of(whole.events, is_projected)) return r;
   r->principal = whole.principal;
   for (const auto& e : whole.events) r->events.push_back(is_projected(e) ? e : value(e.type(), e.type().make()));
@@ -93,7 +83,7 @@ std::uint64_t shown_order::visit(std::span<const snapshot* const> shards, const 
 global_view::global_view(const view_declaration& view, const store& first_shard, const type_catalog& types, std::uint64_t new_build)
     : view_(view),
       types_(types),
-      rows_({&view}, first_shard, types),
+      rows_({&view}, first_shard),
       sources_(read_shard_position(*first_shard.read()).shards),
       order_{new_build} {
   rows_.on_visible([this](const journal_record& r) { shown_.push_back({r.shard, r.sequence}); });

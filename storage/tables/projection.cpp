@@ -1,6 +1,7 @@
 #include "storage/tables/projection.hpp"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <iterator>
 #include <limits>
 #include <map>
@@ -57,127 +58,21 @@ bool is_store_failure(const std::exception& e) noexcept {
   return of_store != nullptr && of_store->code() != storage_errc::corrupt;
 }
 
-visible_records::visible_records(std::vector<const view_declaration*> views, scope of) : views_(std::move(views)), scope_(of) {
+view_group::view_group(std::vector<const view_declaration*> views, scope of) : views_(std::move(views)), scope_(of) {
   for (const auto* const v : views_)
     for (const auto& p : v->projections) wanted_.push_back(p.event);
 }
 
-[[gnu::flatten]] visible_records::records visible_records::receive_batch(const record_ptr& record) {
-  const auto& r = *record;
-  if (r.sequence < position_) return {};
+bool view_group::advance(const journal_record& r) {
+  if (r.sequence < position_) return false;
   if (scope_ == scope::one_shard) position_ = r.sequence + r.width();
-
-  records ready;
-  for (const auto& ref : r.confirmed) resolve({r.shard, ref.id.sequence}, true, ready);
-  for (const auto& ref : r.consumed)
-    if (ref.id.index == 0) resolve({r.shard, ref.id.sequence}, false, ready);  // others are messages
-  if (!r.causes.empty()) resolve_by_verdicts(r, ready);
-  const auto is_wanted = [this](const value& e) { return std::find(wanted_.begin(), wanted_.end(), &e.type()) != wanted_.end(); };
-  if (!r.compensating && std::any_of(r.events.begin(), r.events.end(), is_wanted)) {
-    ready.reserve(4);
-    ready.push_back(record);
-  }
-  if (r.held && !ready.empty()) hold_back({r.shard, r.sequence}, {std::exchange(ready, {}), r.held->asker && scope_ == scope::one_shard});
-  if (!lagging_.empty()) keep_order_of_aggregates(ready);
-  if (ready.size() > 1)
-    std::sort(ready.begin(), ready.end(),
-              [](const auto& a, const auto& b) { return a->sequence != b->sequence ? a->sequence < b->sequence : a->shard < b->shard; });
-  return ready;
+  return std::ranges::any_of(r.events, [this](const value& e) { return std::ranges::find(wanted_, &e.type()) != wanted_.end(); });
 }
 
-void visible_records::hold_back(record_ref hold, held_steps held) {
-  if (held.is_remote)
-    for (const auto& r : held.steps) lagging_[{r->subject.context, r->subject.id}].unsettled.insert(r->sequence);
-  pending_[hold] = std::move(held);
-  ++changes_;
-}
-
-void visible_records::resolve(record_ref hold, bool keeps, records& ready) {
-  const auto at = pending_.find(hold);
-  if (at == pending_.end()) return;
-  auto& steps = at->second.steps;
-  if (at->second.is_remote)
-    for (const auto& r : steps) lagging_.at(settled_.emplace_back(r->subject.context, r->subject.id)).unsettled.erase(r->sequence);
-  if (keeps && ready.empty())
-    ready = std::move(steps);
-  else if (keeps)
-    ready.insert(ready.end(), steps.begin(), steps.end());
-  pending_.erase(at);
-  ++changes_;
-}
-
-// The asker's record decides, so whoever sees it need not wait until the partner's shard has the verdict.
-[[gnu::noinline]] void visible_records::resolve_by_verdicts(const journal_record& r, records& ready) {
-  for (const auto& m : r.held ? r.held->messages : r.messages) {
-    const auto* const v = m.payload.as<verdict>();
-    const auto to = destination_shard(m.ref.where);
-    if (v != nullptr && (!to || scope_ == scope::all_shards)) resolve({to.value_or(r.shard), v->sequence()}, !v->discards, ready);
-  }
-}
-
-[[gnu::noinline]] void visible_records::keep_order_of_aggregates(records& ready) {
-  std::erase_if(ready, [this](const record_ptr& r) {
-    const auto at = lagging_.find({r->subject.context, r->subject.id});
-    if (at == lagging_.end()) return false;
-    at->second.behind.emplace(r->sequence, r);
-    settled_.push_back(at->first);
-    return true;
-  });
-  for (const auto& which : std::exchange(settled_, {})) {
-    const auto at = lagging_.find(which);
-    if (at == lagging_.end()) continue;
-    auto& [unsettled, behind] = at->second;
-    while (!behind.empty() && (unsettled.empty() || behind.begin()->first < *unsettled.begin()))
-      ready.push_back(std::move(behind.extract(behind.begin()).mapped()));
-    if (unsettled.empty()) lagging_.erase(at);
-  }
-}
-
-std::string visible_records::checkpoint(const type_catalog& types) const {
+std::string view_group::checkpoint() const {
   wire::writer out;
   out.varint(position_);
-  out.varint(pending_.size());
-  std::vector<record_ref> holds;
-  for (const auto& p : pending_) holds.push_back(p.first);
-  std::sort(holds.begin(), holds.end());
-  for (const auto& hold : holds) {
-    const auto& [steps, is_remote] = pending_.at(hold);
-    out.varint(hold.shard);
-    out.varint(hold.sequence);
-    out.byte(is_remote);
-    out.varint(steps.size());
-    for (const auto& r : steps) scope_ == scope::one_shard ? out.varint(r->sequence) : put_foreign_record(out, *r, types);
-  }
-  for (const auto& [which, lagging] : lagging_)
-    for (const auto& [sequence, r] : lagging.behind) out.varint(sequence);
   return out.str();
-}
-
-void visible_records::resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types) {
-  wire::reader in(checkpoint);
-  const auto next_record = [&]() -> record_ptr {
-    if (scope_ == scope::all_shards) return read_foreign_record(in, types);
-    const auto sequence = in.varint();
-    auto stored = read_record(s, sequence, types);
-    if (stored) return stored;
-    throw storage_error(storage_errc::corrupt, "a view waits for record " + std::to_string(sequence) +
-                                                   with_program_name(", which is not in the journal; run: crema verify --rebuild-views"));
-  };
-  position_ = in.varint();
-  pending_.clear();
-  lagging_.clear();
-  const auto changes = changes_;
-  for (auto holds = in.varint(); holds > 0; --holds) {
-    const record_ref hold{static_cast<shard_id>(in.varint()), in.varint()};
-    held_steps held{{}, in.byte() != 0};
-    for (auto n = in.varint(); n > 0; --n) held.steps.push_back(next_record());
-    hold_back(hold, std::move(held));
-  }
-  changes_ = changes;
-  while (!in.done()) {
-    const auto r = next_record();
-    lagging_[{r->subject.context, r->subject.id}].behind.emplace(r->sequence, r);
-  }
 }
 
 // Rows changed since the last take, over those on disk.
@@ -320,8 +215,7 @@ class projection::overlay final {
     if (at == numbers_.end())
       at = numbers_.emplace(view.resource.id.id, read_number(*snapshot_, table::meta, view_number_key(view.resource.id.id)).value_or(0))
                .first;
-    // An appended row may depend on the one before it, as a running sum does. So it is never the older one, though its record may be:
-    // steps are shown in the order in which they are confirmed.
+    // An appended row may depend on the one before it, as a running sum does. So it is never the older one, though its record may be.
     if (keeps_times_) creation_time_.ms = std::max(creation_time_.ms, creation_time_of(view, at->second).ms);
     return at->second = view.next_row_number(at->second, in_);
   }
@@ -406,8 +300,8 @@ std::vector<const view_declaration*> views_of(const system_declaration& system, 
   return own;
 }
 
-projection::projection(const std::vector<const view_declaration*>& views, const store& s, const type_catalog& types)
-    : store_(s), types_(types), changes_(std::make_unique<overlay>(s)) {
+projection::projection(const std::vector<const view_declaration*>& views, const store& s)
+    : store_(s), changes_(std::make_unique<overlay>(s)) {
   add(views);
 }
 
@@ -428,14 +322,14 @@ void projection::add(const std::vector<const view_declaration*>& views) {
     blaming(*v, [&] { by_checkpoint[std::string(now->get(table::meta, checkpoint_key(v->resource.id.id)).value_or(""))].push_back(v); });
   for (const auto& group : by_checkpoint) {
     const bool sees_all = spans_shards(*group.second.front(), changes_->place());
-    groups_.emplace_back(group.second, sees_all ? visible_records::scope::all_shards : visible_records::scope::one_shard);
-    if (!group.first.empty()) blaming(*group.second.front(), [&] { groups_.back().resume(group.first, *now, types_); });
+    groups_.emplace_back(group.second, sees_all ? view_group::scope::all_shards : view_group::scope::one_shard);
+    if (!group.first.empty()) blaming(*group.second.front(), [&] { groups_.back().resume(group.first); });
   }
 }
 
 const view_declaration& projection::furthest_behind() const {
   assert_that(!groups_.empty(), "only a projection with views can be behind");
-  return *std::ranges::min_element(groups_, {}, &visible_records::position)->views().front();
+  return *std::ranges::min_element(groups_, {}, &view_group::position)->views().front();
 }
 
 std::uint64_t projection::position() const noexcept {
@@ -444,13 +338,7 @@ std::uint64_t projection::position() const noexcept {
   return least;
 }
 
-std::uint64_t projection::changes() const noexcept {
-  std::uint64_t all = 0;
-  for (const auto& g : groups_) all += g.changes();
-  return all;
-}
-
-void projection::show(const visible_records& group, const journal_record& r) {
+void projection::show(const view_group& group, const journal_record& r) {
   const view_declaration* current = group.views().front();
   try {
     group.show(r, [&](const view_declaration& v) { return overlay::rows_of(*changes_, *(current = &v)); });
@@ -461,23 +349,23 @@ void projection::show(const visible_records& group, const journal_record& r) {
 }
 
 void projection::apply(const std::shared_ptr<const journal_record>& record) {
-  for (auto& group : groups_)
-    for (const auto& r : group.receive_batch(record)) {
-      changes_->begin();
-      changes_->set_time(r->at);
-      try {
-        show(group, *r);
-      } catch (...) {
-        changes_->end();  // on the thread that took the snapshot
-        throw;
-      }
-      if (tell_) tell_(*r);
+  for (auto& group : groups_) {
+    if (!group.advance(*record)) continue;
+    changes_->begin();
+    changes_->set_time(record->at);
+    try {
+      show(group, *record);
+    } catch (...) {
+      changes_->end();  // on the thread that took the snapshot
+      throw;
     }
+    if (tell_) tell_(*record);
+  }
 }
 
 std::optional<commit_item> projection::take() {
   changes_->end();
-  if (changes_->empty() && changes() == changes_written_) return std::nullopt;
+  if (changes_->empty()) return std::nullopt;
   return take_with_checkpoint();
 }
 
@@ -485,10 +373,9 @@ commit_item projection::take_with_checkpoint() {
   changes_->end();
   auto item = changes_->take();
   for (const auto& g : groups_) {
-    const auto checkpoint = g.checkpoint(types_);
+    const auto checkpoint = g.checkpoint();
     for (const auto* const v : g.views()) item.meta.emplace_back(checkpoint_key(v->resource.id.id), checkpoint);
   }
-  changes_written_ = changes();
   return item;
 }
 

@@ -3,13 +3,10 @@
 // Belongs to one thread at a time. The caller feeds records in log order, then takes what is to be written.
 #pragma once
 
-#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -40,28 +37,23 @@ bool is_store_failure(const std::exception& e) noexcept;
 void project(const view_declaration& view, const projection_declaration& projection, row_store& rows, const journal_record& r,
              std::size_t event);
 
-/// Which records views may show, and when: the one rule for views in the store and copies elsewhere (actors/view_copier.hpp).
-///
-/// A step taken for a caller (a record with a hold) is shown only when a later record confirms it; a step that was undone, and what undid
-/// it, are never shown. So a chain that failed leaves no trace in any view. If the caller lives in another shard, the confirmation arrives
-/// after its client has been answered; the aggregate's later steps wait for it, so that they keep their order.
-class visible_records {
+/// Views that follow the journal together, and their position: for views in the store, and for copies elsewhere (actors/view_copier.hpp).
+class view_group {
  public:
-  using records = std::vector<record_ptr>;
   /// `all_shards`: it gets each record once, after its causes, with its `shard` set. It has no position then.
   enum class scope : bool { one_shard, all_shards };
 
   /// The views outlive it.
-  explicit visible_records(std::vector<const view_declaration*> views, scope of = scope::one_shard);
+  explicit view_group(std::vector<const view_declaration*> views, scope of = scope::one_shard);
 
   const std::vector<const view_declaration*>& views() const noexcept { return views_; }
   /// All records before this sequence have been applied.
   std::uint64_t position() const noexcept { return position_; }
 
-  /// Returns the records that become visible with this record, in log order. Ignores records before position().
-  records receive_batch(const std::shared_ptr<const journal_record>& record);
+  /// Moves past the record, and returns whether the views take any of its events. Ignores records before position().
+  bool advance(const journal_record& r);
 
-  /// Applies the events of a visible record to the views. `rows_of(view)` returns the view's row_store.
+  /// Applies the events of a record to the views. `rows_of(view)` returns the view's row_store.
   template <class RowsOf>
   void show(const journal_record& r, RowsOf rows_of) const {
     for (std::size_t i = 0; i < r.events.size(); ++i)
@@ -72,37 +64,16 @@ class visible_records {
         }
   }
 
-  /// The position, and the records that wait: those of one shard only by their sequences. docs/formats/tables.md
-  std::string checkpoint(const type_catalog& types) const;
-  /// Resumes from a checkpoint. Throws storage_error or decode_error if it is unreadable.
-  void resume(std::string_view checkpoint, const snapshot& s, const type_catalog& types);
-  /// Incremented whenever a record becomes pending or is resolved.
-  std::uint64_t changes() const noexcept { return changes_; }
+  /// The position, as it is stored. docs/formats/tables.md
+  std::string checkpoint() const;
+  /// Throws decode_error.
+  void resume(std::string_view checkpoint) { position_ = wire::reader(checkpoint).varint(); }
 
  private:
-  struct held_steps {
-    records steps;
-    bool is_remote = false;  // the caller lives in another shard
-  };
-  struct lagging_aggregate {
-    std::set<std::uint64_t> unsettled;           // its steps that wait for another shard
-    std::map<std::uint64_t, record_ptr> behind;  // its final steps after the first of those
-  };
-  using aggregate = std::pair<std::uint16_t, std::uint64_t>;
-
-  void hold_back(record_ref hold, held_steps held);
-  void resolve(record_ref hold, bool keeps, records& ready);
-  void resolve_by_verdicts(const journal_record& r, records& ready);
-  void keep_order_of_aggregates(records& ready);
-
   std::vector<const view_declaration*> views_;
   scope scope_;
   std::vector<const record_type*> wanted_;  // the events that they take
   std::uint64_t position_ = 0;
-  boost::unordered_flat_map<record_ref, held_steps> pending_;  // by the hold they wait for
-  std::map<aggregate, lagging_aggregate> lagging_;
-  std::vector<aggregate> settled_;  // of those, the ones that the present record concerns
-  std::uint64_t changes_ = 0;
 };
 
 /// Whether this shard's part of the view follows the journals of all shards (global_view.hpp), or is empty for that reason.
@@ -115,7 +86,7 @@ inline bool follows_all_shards(const view_declaration& view, shard_position in) 
 /// The context's views that store rows, and follow only this shard's journal.
 std::vector<const view_declaration*> views_of(const system_declaration& system, std::uint16_t context, shard_position in = {});
 
-/// Applies visible records to a set of views and collects the changes. Each view has its own checkpoint. One that spans shards must be
+/// Applies records to a set of views and collects the changes. Each view has its own checkpoint. One that spans shards must be
 /// the only view.
 class projection {
  public:
@@ -126,7 +97,7 @@ class projection {
   };
 
   /// Reads the checkpoints. Throws view_failure where one cannot be read. All arguments outlive it.
-  projection(const std::vector<const view_declaration*>& views, const store& s, const type_catalog& types);
+  projection(const std::vector<const view_declaration*>& views, const store& s);
   ~projection();
 
   /// Adds views, which go on from their checkpoints: position() may go back. Only directly after take(). Throws as the constructor does.
@@ -143,7 +114,7 @@ class projection {
   /// Called with each record whose events were shown just now.
   void on_visible(std::function<void(const journal_record&)> tell) { tell_ = std::move(tell); }
 
-  /// The changes since the last take, with the new checkpoint. Nothing if no row changed and no step is pending or was resolved.
+  /// The changes since the last take, with the new checkpoint. Nothing if no row changed.
   std::optional<commit_item> take();
   /// The same, also if only the position has changed.
   commit_item take_with_checkpoint();
@@ -151,13 +122,10 @@ class projection {
  private:
   class overlay;
 
-  void show(const visible_records& group, const journal_record& r);
-  std::uint64_t changes() const noexcept;
+  void show(const view_group& group, const journal_record& r);
 
   const store& store_;
-  const type_catalog& types_;
-  std::vector<visible_records> groups_;  // views with equal checkpoints share one
-  std::uint64_t changes_written_ = 0;    ///< of groups_
+  std::vector<view_group> groups_;  // views with equal checkpoints share one
   std::unique_ptr<overlay> changes_;
   std::function<void(const journal_record&)> tell_;
 };

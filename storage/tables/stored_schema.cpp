@@ -6,6 +6,7 @@
 
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/schema.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/format.hpp"
@@ -19,7 +20,6 @@ constexpr std::string_view schema_key = "schema", digest_key = "digest";  // FRO
 // Whether an actor would take this from the lane.
 bool is_deliverable(const system_declaration& system, lane where, const value& payload, bool is_sweep) {
   const auto& receiver = system.contexts[where.context];
-  if (payload.as<verdict>() != nullptr) return !destination_shard(where) || system.receives_cross_shard(receiver);
   if (is_sweep) return system.sweep_of(receiver, payload.type()) != nullptr;
   if (receiver.service) return receiver.service->call_of(payload.type()) != nullptr;
   if (payload.as<notification>() != nullptr) return system.sends_calls(receiver);
@@ -39,16 +39,18 @@ void check_waiting_messages(const snapshot& s, const system_declaration& system)
     const auto at = s.open(t);
     for (bool there = at->seek({}); there; there = at->next()) {
       wire::reader in(at->value());
-      if (in.byte() == 0) {
-        const auto m = decode_message(in, types);
-        look(m.ref.where, m.payload, m.sweep_cursor != nullptr);
-        continue;
-      }
-      const auto h = decode_hold(in.rest(), types);
-      if (h.undo) look({h.subject.context, 0}, h.undo);
-      for (const auto& m : h.messages)
-        if (m.payload) look(m.ref.where, m.payload, m.sweep_cursor != nullptr);
+      if (in.byte() != 0) continue;
+      const auto m = decode_message(in, types);
+      look(m.ref.where, m.payload, m.sweep_cursor != nullptr);
     }
+  }
+  for (const auto& r : read_open_records(s, types)) {
+    if (!r->intent) continue;
+    for (const auto& e : r->intent->events)
+      if (const auto& context = system.contexts[r->subject.context]; context.evolver_of(e.type()) == nullptr)
+        ++stuck["the intent '" + std::string(e.type().name) + "' of '" + context.name + "'"];
+    for (const auto& m : r->intent->effects)
+      if (m.payload) look(m.ref.where, m.payload);
   }
   if (stuck.empty()) return;
   std::string list;

@@ -12,9 +12,7 @@ namespace crema::testing {
 
 namespace {
 
-std::string ask_line(const value& command, const value& undo) {
-  return "asks " + to_string(command) + (undo ? ", undone by " + to_string(undo) : ", without an undo");
-}
+std::string ask_line(const value& command) { return "asks " + to_string(command); }
 
 std::string timer_line(const timer_request& t) {
   if (!t.command) return "cancels the timer '" + t.name + "'";
@@ -61,7 +59,7 @@ std::string to_string(const result<outcome>& decided) {
   std::string lines;
   const auto add = [&](const std::string& line) { lines.append(lines.empty() ? "" : "\n  ").append(line); };
   for (const auto& e : decided->events) add("records " + to_string(e));
-  for (const auto& a : decided->asks) add(ask_line(a.command, a.undo));
+  for (const auto& a : decided->asks) add(ask_line(a.command));
   for (const auto& e : decided->if_rejected) add("if that is refused, records " + to_string(e));
   for (const auto& t : decided->timers) add(timer_line(t));
   for (const auto& c : decided->calls) add(call_line(c.call, c.service));
@@ -143,13 +141,13 @@ void decision::then_rejected(rejection_kind kind, std::string_view field, call_s
   fail_decision("is rejected as " + to_string(rejection{kind, "(a sentence for the caller)", std::string(field)}), *this, where);
 }
 
-const decision& decision::then_asks(const any_record& command, const any_record& undo, call_site where) const {
-  const auto matches = [&](const ask_request& a) { return same(a.command, command) && (undo ? same(a.undo, undo) : !a.undo); };
+const decision& decision::then_asks(const any_record& command, call_site where) const {
+  const auto matches = [&](const ask_request& a) { return same(a.command, command); };
   if (ok() && std::ranges::any_of((*this)->asks, matches)) return *this;
   std::string why;
   if (ok())
-    for (const auto& a : (*this)->asks) why += explained(a.command, command) + explained(a.undo, undo);
-  fail_decision(ask_line(command, undo), *this, where, why);
+    for (const auto& a : (*this)->asks) why += explained(a.command, command);
+  fail_decision(ask_line(command), *this, where, why);
 }
 
 value detail::only_event(const result<outcome>& decided, call_site where) {

@@ -26,12 +26,9 @@ constexpr std::size_t samples = 4;  // of each collection's rows: each is read b
 
 using record_visitor = std::function<void(const storage::journal_record&)>;
 
-void visit_shard_by_shard(const std::vector<final_state>& shards, const view_declaration& view, const record_visitor& visit) {
-  for (const auto& shard : shards) {
-    storage::visible_records visible({&view});
-    for (const auto& record : shard.journal)
-      for (const auto& r : visible.receive_batch({std::shared_ptr<void>(), &record})) visit(*r);
-  }
+void visit_shard_by_shard(const std::vector<final_state>& shards, const view_declaration&, const record_visitor& visit) {
+  for (const auto& shard : shards)
+    for (const auto& record : shard.journal) visit(record);
 }
 
 void visit_as_shown(const std::vector<final_state>& shards, const view_declaration& view, const record_visitor& visit) {
@@ -49,9 +46,9 @@ void visit_as_shown(const std::vector<final_state>& shards, const view_declarati
 // recorded its order, and check_shown_events() compares its events.
 row_list project_as_one_shard(const std::vector<final_state>& shards, const view_declaration& view) {
   testing::map_rows table(view.resource);
-  storage::visible_records visible({&view});
+  const storage::view_group group({&view});
   const auto in_order = shards.size() > 1 && view.is_global() ? visit_as_shown : visit_shard_by_shard;
-  in_order(shards, view, [&](const auto& r) { visible.show(r, [&](const view_declaration&) -> row_store& { return table; }); });
+  in_order(shards, view, [&](const auto& r) { group.show(r, [&](const view_declaration&) -> row_store& { return table; }); });
   row_list all;
   for (const auto& [id, row] : table.all()) all.push_back({id, 0, row});
   return all;

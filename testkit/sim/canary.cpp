@@ -4,6 +4,9 @@
 #include <array>
 #include <utility>
 
+#include "core/encoding/json.hpp"
+#include "storage/layout/layout.hpp"
+
 namespace crema::sim {
 
 namespace {
@@ -16,7 +19,8 @@ using storage::wrapping_transaction;
 constexpr std::array names{
     std::pair{canary::acknowledge_before_commit, std::string_view("acknowledge-before-commit")},
     std::pair{canary::consume_twice, std::string_view("consume-twice")},
-    std::pair{canary::skip_compensation, std::string_view("skip-compensation")},
+    std::pair{canary::decide_on_intent, std::string_view("decide-on-intent")},
+    std::pair{canary::show_intent, std::string_view("show-intent")},
     std::pair{canary::deny_what_is_there, std::string_view("deny-what-is-there")},
     std::pair{canary::call_before_commit, std::string_view("call-before-commit")},
     std::pair{canary::change_key, std::string_view("change-key")},
@@ -146,7 +150,15 @@ bool is_of_clusters(canary c) noexcept { return c >= canary::read_without_asking
 
 bool is_of_services(canary c) noexcept { return c >= canary::call_before_commit && c < canary::answer_before_sync; }
 
+bool is_of_intents(canary c) noexcept { return c == canary::decide_on_intent || c == canary::show_intent; }
+
 bool concerns(canary c, const system_declaration& system) {
+  // Chains meet at a partner that they share, and ask by its number.
+  const auto is_shared_partner = [&](const context_declaration& context) {
+    return context.key_of == nullptr &&
+           std::ranges::any_of(context.overlapping, [&](const auto* command) { return is_asked_for(system, *command); });
+  };
+  if (c == canary::decide_on_intent) return std::ranges::any_of(system.contexts, is_shared_partner);
   return c != canary::deny_what_is_there ||
          std::any_of(system.contexts.begin(), system.contexts.end(), [](const auto& context) { return context.key_of != nullptr; });
 }
@@ -164,12 +176,35 @@ std::shared_ptr<store> make_denying_store(std::shared_ptr<store> below) { return
 
 void break_rules(system_declaration& system, canary c) {
   if (c == canary::outlive_key) repeat_calls_for_ever(system);
-  if (c != canary::skip_compensation) return;
-  constexpr std::array undos{std::string_view("void_payment"), std::string_view("void_pay"), std::string_view("return_gift")};
-  for (auto& context : system.contexts)
-    for (auto& handler : context.commands)
-      if (std::find(undos.begin(), undos.end(), handler.type->name) != undos.end())
-        handler.decide = [](const void*, const void*, const given&) -> result<outcome> { return nothing(); };
+}
+
+result<outcome> leaking_intents::run_rule(const actors::rule_call& call) {
+  auto& last = last_steps_[{call.context.index, call.inputs.id}];
+  const bool leaks =
+      canary_ == canary::decide_on_intent && last.after && last.version == call.version && last.trace.trace_id != call.trace.trace_id;
+  const auto state = leaks ? last.after : call.state;
+  auto decided = log_.run_rule({call.context, state, call.version, call.command, call.inputs, call.trace});
+  if (!decided || decided->events.empty() || !is_asked_for(system_, call.command.type())) return decided;
+  auto after = call.context.state->copy(state.data());
+  storage::fold(call.context, after.get(), decided->events);
+  last = {call.version, call.trace, {*call.context.state, std::move(after)}};
+  return decided;
+}
+
+void leaking_intents::show_in(const std::vector<exchange_ptr>& all) {
+  for (; canary_ == canary::show_intent && shown_in_ < all.size() && (all[shown_in_]->answer || all[shown_in_]->cut); ++shown_in_) {
+    auto& x = *all[shown_in_];
+    for (const auto& [who, step] : last_steps_) {
+      const auto& collection = system_.contexts[who.first].resource->collection;
+      if (!step.after || !x.answer || x.answer->status != 200 || !x.request.target.starts_with("/" + collection + "?")) continue;
+      std::string fields = "{";
+      append_json_fields(fields, step.after.type(), step.after.data(), time_format_of(system_));
+      auto row = nlohmann::json::parse(fields + "}"), page = nlohmann::json::parse(x.answer->body);
+      row["_links"]["self"]["href"] = "/" + collection + "/" + std::to_string(who.second);
+      page["_embedded"][collection].push_back(std::move(row));
+      x.answer->body = page.dump();
+    }
+  }
 }
 
 }  // namespace crema::sim

@@ -2,21 +2,26 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <crema/declaration.hpp>
 #include "storage/store.hpp"
+#include "testkit/sim/decision_log.hpp"
+#include "testkit/sim/transport.hpp"
 
 namespace crema::sim {
 
 enum class canary : std::uint8_t {
   acknowledge_before_commit,  ///< a commit returns before it is on the disk: a crash loses the last one
   consume_twice,              ///< consumed messages stay in the outbox, and are redelivered after a crash
-  skip_compensation,          ///< undos have no effect
+  decide_on_intent,           ///< a rule gets the state after another chain's step, which is pending or was dropped
+  show_intent,                ///< a list shows that state
   deny_what_is_there,         ///< the store reports some existing index keys as absent
   call_before_commit,         ///< of services: a call is also sent when it is decided
   change_key,                 ///< of services: a repeated request has a new key
@@ -37,6 +42,7 @@ std::vector<std::string> canary_names();
 bool is_of_files(canary c) noexcept;
 bool is_of_clusters(canary c) noexcept;
 bool is_of_services(canary c) noexcept;
+bool is_of_intents(canary c) noexcept;
 /// Whether the system has what the canary breaks.
 bool concerns(canary c, const system_declaration& system);
 
@@ -50,6 +56,29 @@ std::shared_ptr<canary_disk> make_canary_disk(std::shared_ptr<storage::store> be
 
 /// A store whose may_contain() has false negatives.
 std::shared_ptr<storage::store> make_denying_store(std::shared_ptr<storage::store> below);
+
+/// Lets the steps of asks be seen before their chains have committed. All arguments outlive it.
+class leaking_intents {
+ public:
+  leaking_intents(canary c, const system_declaration& system, decision_log& log) : canary_(c), system_(system), log_(log) {}
+  /// For runtime_settings::run_rule.
+  result<outcome> run_rule(const actors::rule_call& call);
+  /// Adds the steps to each list that has been answered since the last call.
+  void show_in(const std::vector<exchange_ptr>& all);
+
+ private:
+  struct asked_step {
+    std::uint64_t version = 0;  // before it
+    trace_context trace;
+    value after;
+  };
+
+  const canary canary_;
+  const system_declaration& system_;
+  decision_log& log_;
+  std::size_t shown_in_ = 0;                                                  // exchanges
+  std::map<std::pair<std::uint16_t, std::uint64_t>, asked_step> last_steps_;  // by context and number
+};
 
 /// Breaks the system's own rules, where the canary is one of those.
 void break_rules(system_declaration& system, canary c);

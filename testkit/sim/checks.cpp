@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <sstream>
 #include <string>
 #include <tuple>
 
@@ -70,11 +71,12 @@ std::string subject_of(const asked& a) { return a.granted->location.empty() ? re
 
 /// Whether the record may be what a failed chain leaves (`recording_if_rejected`), and not the request's success.
 bool may_be_refusal(const final_state& end, const journal_record& r) {
-  const auto confirms = [](const storage::stored_message& m) { return m.payload.as<verdict>() != nullptr; };
-  if (r.events.empty() && !r.idempotency) return true;
-  if (r.idempotency || !r.confirmed.empty() || std::ranges::any_of(r.messages, confirms)) return false;
+  if (r.idempotency || !r.partners.empty()) return false;
+  if (r.events.empty()) return true;
   return r.events.size() != 1 || (end.refusal_may_be_one_event && !end.system.contexts[r.subject.context].asks.empty());
 }
+
+bool is_answered_read(const exchange& x) { return x.request.verb == method::get && x.answer && x.answer->status == 200; }
 
 }  // namespace
 
@@ -144,13 +146,70 @@ void check_reads(const final_state& end, violations& found) {
   }
 }
 
+void check_shown_rows(const final_state& end, const std::vector<exchange_ptr>& all, violations& found) {
+  std::map<aggregate_name, std::set<json>> committed;
+  for (const auto& [who, records] : by_aggregate(end)) {
+    const auto& context = end.system.contexts[who.first];
+    if (!context.resource) continue;
+    auto state = value::defaults_of(*context.state);
+    for (const auto* r : records) {
+      if (r->events.empty()) continue;
+      auto next = context.state->copy(state.data());
+      storage::fold(context, next.get(), r->events);
+      state = {*context.state, std::move(next)};
+      committed[who].insert(fields_of(state, time_format_of(end.system)));
+    }
+  }
+  for (const auto& x : all) {
+    const auto& target = x->request.target;
+    const auto* const context = is_answered_read(*x) ? context_of(end, collection_of(target)) : nullptr;
+    const auto body = context == nullptr ? json() : json::parse(x->answer->body);
+    if (!body.contains("_links")) continue;  // a sum, or a plain array
+    for (auto row : body.contains("_embedded") ? body["_embedded"].front() : json::array({body})) {
+      const aggregate_name who{context->index, number_at_end(row["_links"]["self"].value("href", ""))};
+      row.erase("_links");
+      row.erase("id");
+      if (!committed[who].contains(row))
+        found.add(target, " has shown ", place_of(end, who), " as ", row.dump(), ", which no committed step has left");
+    }
+  }
+}
+
+void check_shown_feed(const final_state& end, const std::vector<exchange_ptr>& all, violations& found) {
+  const auto shards = std::max<std::uint64_t>(1, end.shards.size());
+  std::map<std::uint64_t, const value*> committed;  // by offset
+  for (const auto& r : end.journal)
+    for (auto sequence = r.sequence; const auto& e : r.events) committed[sequence++ * shards + r.shard] = &e;
+  std::set<std::string> with_own_offset;
+  for (const auto& c : end.system.contexts)
+    for (const auto& e : c.events)
+      if (e.type->find("offset") != nullptr) with_own_offset.emplace(e.type->name);
+  for (const auto& x : all) {
+    if (!is_answered_read(*x) || !x->request.target.starts_with("/events")) continue;
+    std::istringstream lines(x->answer->body);
+    for (std::string line; std::getline(lines, line);) {
+      const auto shown = json::parse(line, nullptr, false);
+      // An event's own field of that name takes the place of its offset.
+      if (!shown.contains("offset") || with_own_offset.contains(shown.value("eventType", ""))) continue;
+      const auto at = committed.find(shown["offset"].get<std::uint64_t>());
+      const auto has_fields = [&](const value& e) {
+        const auto fields = fields_of(e, time_format_of(end.system));
+        for (const auto& [name, is] : fields.items())
+          if (shown.value(name, is) != is) return false;
+        return shown.value("eventType", "") == e.type().name;
+      };
+      found.expect(at != committed.end() && has_fields(*at->second), "the feed has shown ", line, ", which is not in the journal");
+    }
+  }
+}
+
 void check_effects_once(const final_state& end, violations& found) {
   std::map<std::size_t, std::vector<const journal_record*>> keyed;
   std::map<std::pair<std::size_t, std::uint16_t>, std::size_t> made, maybe_made;  // by request and context
   for (const auto& r : end.journal) {
     const auto number = asked::number_of(r.trace.trace_id);
     if (r.idempotency) keyed[number].push_back(&r);
-    if (r.compensating || r.causation != 0 || r.held || r.events.empty() || r.version != r.events.size()) continue;
+    if (r.causation != 0 || r.is_asked() || r.events.empty() || r.version != r.events.size()) continue;
     // Nodes retry forwarded requests, and each attempt may record its rejection.
     ++(end.of_cluster && may_be_refusal(end, r) ? maybe_made : made)[{number, r.subject.context}];
   }
@@ -190,8 +249,7 @@ void check_refusals(const final_state& end, violations& found) {
   for (const auto& a : end.requests)
     if (a.sent > 0 && a.refused == a.sent) refused.insert(a.number);
   for (const auto& r : end.journal) {
-    // Excludes partners' steps, which are undone, and recorded rejections.
-    const bool answers_request = r.causation == 0 && !r.held && !may_be_refusal(end, r);
+    const bool answers_request = r.causation == 0 && !r.intent && (r.is_asked() || !may_be_refusal(end, r));
     const auto number = asked::number_of(r.trace.trace_id);
     found.expect(!answers_request || !refused.contains(number), "request ", number, " was refused for certain, and record ", r.sequence,
                  " carries it out");
@@ -208,13 +266,12 @@ void check_messages_once(const final_state& end, violations& found) {
       else
         completed.try_emplace(m.ref, 0);
     }
-    if (r.held) completed.try_emplace(r.hold_ref(), 0);
-    for (const auto* refs : {&r.consumed, &r.confirmed})
-      for (const auto& ref : *refs) {
-        const auto at = completed.find(ref);
-        found.expect(at != completed.end(), "record ", r.sequence, " completes message ", name_of(ref), ", which was never put");
-        if (at != completed.end()) ++at->second;
-      }
+    if (r.is_open()) completed.try_emplace(r.open_ref(), 0);
+    for (const auto& ref : r.consumed) {
+      const auto at = completed.find(ref);
+      found.expect(at != completed.end(), "record ", r.sequence, " completes message ", name_of(ref), ", which was never put");
+      if (at != completed.end()) ++at->second;
+    }
     for (const auto& f : r.fired) ++fired[f];
     for (const auto& t : r.cancelled) ++(t.due_ms > 0 ? fired[{t.due_ms, t.ref.id}] : completed[t.ref]);
   }
@@ -238,8 +295,7 @@ void check_order(const final_state& end, violations& found) {
   std::size_t place = 0;
   for (const auto& r : end.journal) {
     for (const auto& m : r.messages)
-      if (m.due_ms == 0 && m.timer_name.empty() && !m.sweep_cursor && m.payload.as<verdict>() == nullptr &&
-          m.ref.where.partition < storage::sweep_partition)
+      if (m.due_ms == 0 && m.timer_name.empty() && !m.sweep_cursor && m.ref.where.partition < storage::sweep_partition)
         put[m.ref] = {{name(m.from), name(m.to)}, ++place};
     if (r.dead_lettered) continue;
     for (const auto& ref : r.consumed) {
@@ -343,14 +399,6 @@ void check_no_dead_letters(const final_state& end, violations& found) {
       found.add("record ", r.sequence, " gives up ", r.dead_lettered->message.payload.type().name, ": ", r.dead_lettered->error);
 }
 
-void check_asks_once(const std::vector<journal_record>& journal, violations& found) {
-  std::set<std::pair<shard_id, storage::ask_id>> seen;
-  for (const auto& r : journal)
-    if (const auto* const asker = r.held ? r.held->asker.get() : nullptr)
-      found.expect(seen.emplace(asker->shard, asker->ask).second, "ask ", asker->ask.epoch, "-", asker->ask.number, " of shard ",
-                   asker->shard, " was carried out twice");
-}
-
 static book_sums count_books(const final_state& end) {
   constexpr std::size_t enough = 100000;
   book_sums counted(end.system, enough);
@@ -411,7 +459,6 @@ void check_system(const final_state& end, violations& found) {
   for (const auto check : {check_acknowledged, check_reads, check_effects_once, check_refusals, check_principals, check_folds,
                            check_no_dead_letters, check_books, check_reported_books, check_verify})
     check(end, found);
-  check_asks_once(end.journal, found);
 }
 
 void check_shard(const final_state& end, violations& found) {

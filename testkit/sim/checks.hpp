@@ -18,9 +18,13 @@ void check_exchanges(const std::vector<exchange_ptr>& all, violations& found);
 void check_acknowledged(const final_state& end, violations& found);
 /// A read missed an acknowledged aggregate only if it was archived, or changed in a field of the finder.
 void check_reads(const final_state& end, violations& found);
+/// Each aggregate in the response to a read has a state that a committed step has left.
+void check_shown_rows(const final_state& end, const std::vector<exchange_ptr>& all, violations& found);
+/// Each event in a response of the feed, which subscribers follow too, is in the journal at its offset.
+void check_shown_feed(const final_state& end, const std::vector<exchange_ptr>& all, violations& found);
 /// An idempotency key has one record, and a request without retries has at most one effect.
 void check_effects_once(const final_state& end, violations& found);
-/// A request whose attempts were all definitely rejected was never executed.
+/// A request whose attempts were all definitely rejected has left no step.
 void check_refusals(const final_state& end, violations& found);
 /// All events that a request causes have its principal, unless a timer or an operator took over.
 void check_principals(const final_state& end, violations& found);
@@ -38,8 +42,6 @@ void check_calls(const final_state& end, violations& found);
 /// The record that takes a call out of the outbox has at most one result, which goes to the caller.
 void check_results(const final_state& end, violations& found);
 void check_no_dead_letters(const final_state& end, violations& found);
-/// No ask from another shard has two steps. `journal`: of all shards.
-void check_asks_once(const std::vector<storage::journal_record>& journal, violations& found);
 /// All books balance.
 void check_books(const final_state& end, violations& found);
 /// The shards' own sums of the books add up to those of the journals.

@@ -44,7 +44,7 @@ struct final_state {
       if (v.name == name) return read<Row>({true, v.index});
     throw std::logic_error("there is no view '" + std::string(name) + "'");
   }
-  /// Every recorded event of a type, including undone ones.
+  /// Every recorded event of a type.
   template <record Event>
   std::vector<std::pair<std::uint64_t, Event>> recorded() const {
     std::vector<std::pair<std::uint64_t, Event>> all;

@@ -14,6 +14,7 @@
 #include "testkit/sim/data_at_end.hpp"
 #include "testkit/sim/external_world.hpp"
 #include "testkit/sim/fault_driver.hpp"
+#include "testkit/sim/serializability.hpp"
 #include "testkit/sim/simulated_clients.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
@@ -144,6 +145,7 @@ class seeded_run {
       live(fault_driver);
       out_.fired_faults = fault_driver.fired_faults();
       site_->add_cross_shard_asks(out_.cross_shard_asks);
+      out_.conflicts = decisions_.conflicts(system_);
       out_.cases = external_world_.cases();
     } catch (const storage::storage_error& e) { out_.found.add("the stored data cannot be read: ", e.what()); }
     return std::move(out_);
@@ -167,6 +169,7 @@ class seeded_run {
     come_to_rest(fault_driver);
     external_world_.end_faults();
     for (int day = 0; day < external_world_.quiet_days() && out_.found.none(); ++day) pass_quiet_day(fault_driver);
+    if (out_.found.none()) check_overlap_promises(site_->acting(), out_.found);
     if (out_.found.none()) {  // the checks must also hold after a recovery
       site_->restart();
       come_to_rest(fault_driver);
@@ -196,6 +199,8 @@ class seeded_run {
       return system;
     };
     p.actors = furniture_.node;
+    p.actors.run_rule = [this](const actors::rule_call& call) { return leaks_ ? leaks_->run_rule(call) : decisions_.run_rule(call); };
+    if (plan_.broken && is_of_intents(*plan_.broken)) leaks_.emplace(*plan_.broken, system_, decisions_);
     p.costly_event = workload_.costly_event;
     p.broken = plan_.broken;
     p.disk_seed = seed_of(plan_.seed, stream::disk);
@@ -215,6 +220,7 @@ class seeded_run {
     ++out_.steps;
     simulated_clients_.time_out_requests(site_->now_ms());
     if (schedule_.one_in(furniture_.ask_one_in)) simulated_clients_.ask(site_->facades(), site_->now_ms());
+    if (leaks_) leaks_->show_in(simulated_clients_.exchanges());
     if (schedule_.one_in(furniture_.hear_one_in)) simulated_clients_.hear(site_->now_ms());
     external_world_.take_step([this] { return site_->facades(); });
     site_->take_step(std::clamp(external_world_.until_next().value_or(pause), milliseconds(1), pause));
@@ -286,6 +292,7 @@ class seeded_run {
     for (auto* n : shards) {
       auto& own = by_shard.emplace_back(state_of(*n, n->node()));
       own.journal = read_journal(*n->disk(), n->system());
+      for (auto& r : own.journal) r.shard = static_cast<shard_id>(by_shard.size() - 1);
       std::ranges::copy_if(external_world_.sent(), std::back_inserter(own.sent), [&](const auto& s) { return shards[s.shard] == n; });
       end.journal.insert(end.journal.end(), own.journal.begin(), own.journal.end());
     }
@@ -293,7 +300,12 @@ class seeded_run {
     if (plan_.show) plan_.show(end);
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
+    if (shards_ > 1)  // a response that has waited for other shards was durable before its node failed
+      for (const auto& x : simulated_clients_.exchanges()) x->granted_after_cut = false;
     check_exchanges(simulated_clients_.exchanges(), out_.found);
+    check_serializable(end, decisions_, out_.found);
+    if (!end.is_restored)
+      for (const auto check : {check_shown_rows, check_shown_feed}) check(end, simulated_clients_.exchanges(), out_.found);
     if (!check_views_complete(by_shard, out_.found)) return;
     if (shards.size() > 1 && out_.found.none()) {
       std::optional<transport> of_leaders;  // a node would wait for the other microservices
@@ -334,6 +346,8 @@ class seeded_run {
   run_result out_;
   const furniture furniture_;
   const system_declaration system_;
+  decision_log decisions_;
+  std::optional<leaking_intents> leaks_;  // of a canary
   rng schedule_;
   simulated_clients simulated_clients_;
   std::int64_t began_ms_ = 0;                  // by the site's clock

@@ -43,6 +43,7 @@ struct run_result {
   std::vector<fault> fired_faults;
   std::map<std::string, std::uint64_t> cases;             ///< counts of the cases that external services saw
   std::map<std::string, std::uint64_t> cross_shard_asks;  ///< by "asker -> partner"
+  std::map<std::string, std::uint64_t> conflicts;         ///< see decision_log::conflicts()
 };
 
 /// The faults that this seed generates.

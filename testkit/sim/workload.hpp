@@ -66,7 +66,7 @@ struct workload {
 
   /// Set: a timer that is due later than this after the faults have ended need not fire.
   std::optional<std::chrono::milliseconds> timers_run_for = {};
-  /// False: a refused chain records nothing, or an event and its undoing. Then a record of one event proves success.
+  /// False: a refused chain records nothing, or several events (`recording_if_rejected`). Then a record of one event proves success.
   bool refusal_may_be_one_event = false;
   /// A workload with services must set `timers_run_for`.
   testing::fake_services::factories services = {};

@@ -60,7 +60,7 @@ void check_at_rest(stepped_node& n) {
     CHECK(s.contexts[i].bulkhead.in_flight == 0);
     CHECK(s.contexts[i].bulkhead.queued == 0);
   }
-  CHECK(s.dispatcher.compensations() == 0);
+  CHECK(s.transactions.holds().empty());
   CHECK(s.requests.in_flight == 0);
   CHECK(s.requests.queued == 0);
   CHECK(n.node().ready());

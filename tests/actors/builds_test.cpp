@@ -404,7 +404,7 @@ TEST_CASE("builds: a projection that searches a new finder waits until its index
   CHECK(n.revenue() == 25'014);
 }
 
-TEST_CASE("builds: a step that waits for its confirmation when the build ends is shown once, and one that is undone never") {
+TEST_CASE("builds: a partner's step is shown once, at whichever point of the build it commits, and a dropped one never") {
   const auto with_bookings = [] {
     auto s = testing::test_system();
     s.views[0].projections = {{&type_of<testing::booked>(), [](row_store& store, const void* e, const event_meta&) {
@@ -416,13 +416,13 @@ TEST_CASE("builds: a step that waits for its confirmation when the build ends is
   stepped_node old(testing::test_system(), small_steps());
   old.run_until_idle();
   for (int i = 0; i < 5; ++i) REQUIRE_FALSE(old.ask("account", {}, testing::transfer{1, "kept", "cash"}).refused);
-  const testing::fault refused("replied:undone");
-  old.send("account", {}, testing::transfer{100, "undone", "cash"});
+  const testing::fault refused("replied:dropped");
+  old.send("account", {}, testing::transfer{100, "dropped", "cash"});
   old.advance(milliseconds(1000));
   old.stop();
 
-  bool was_pending = false;
-  for (int head_start = 0; !was_pending; ++head_start) {
+  bool was_built = false;
+  for (int head_start = 0; !was_built; ++head_start) {
     CAPTURE(head_start);
     stepped_node n(with_bookings(), small_steps(1), copy_of(*old.disk()));
     n.run_actors();
@@ -430,14 +430,11 @@ TEST_CASE("builds: a step that waits for its confirmation when the build ends is
     n.run_actors();
     const auto is_built = [&] { return storage::unfinished_builds(*n.disk()->read()).empty(); };
     const auto commit_each_step = [&] { REQUIRE((n.commit() || n.step())); };
-    for (int i = 0; i < 2 * head_start; ++i) commit_each_step();
-    REQUIRE_FALSE(is_built());
+    for (int i = 0; i < 2 * head_start && !is_built(); ++i) commit_each_step();
+    was_built = is_built();
+    REQUIRE((head_start > 0 || !was_built));
     n.send("account", {}, testing::transfer{2, "kept", "cash"});
     while (!is_built()) commit_each_step();
-    const auto checkpoint = testing::table_of(*n.disk(), table::meta).at(storage::checkpoint_key(n.system().views[0].resource.id.id));
-    wire::reader in(checkpoint);
-    in.varint();
-    was_pending = in.varint() > 0;
     n.advance(milliseconds(50));
     CHECK(n.view_row<testing::statement>(0, 1)->sum == 7);
     check_at_rest(n);

@@ -199,9 +199,9 @@ TEST_CASE("node: given a slow payment, when it answers within its time, then the
   }
 }
 
-TEST_CASE("node: given a sale that replies after its caller timed out, then the step is undone and no view shows it") {
-  // The sale is slow, and the payment's timeout for the sale is longer than the order's timeout for the payment. So the sale is counted and
-  // the payment is approved after the order has timed out.
+TEST_CASE("node: given a sale that replies after its caller timed out, then nothing is recorded") {
+  // The sale is slow, and the payment's timeout for the sale is longer than the order's timeout for the payment. So the sale gets its turn
+  // after the order has timed out.
   actors::runtime_settings s;
   s.contexts["sale"].slow_min = s.contexts["sale"].slow_max = milliseconds(100);
   s.contexts["payment"].bulkhead.call_timeout = milliseconds(50);
@@ -216,6 +216,7 @@ TEST_CASE("node: given a sale that replies after its caller timed out, then the 
   CHECK_FALSE(n.row<sale>("sale", 1));
   CHECK_FALSE(n.row<drink>("drink", 1));
   CHECK_FALSE(n.view_row<sale_page>(sale_pages, 1));
+  CHECK(n.event_names().empty());
   CHECK(n.sink->delivered.empty());
   CHECK(n.rows_in(storage::table::outbox) == 0);
 }
@@ -223,7 +224,7 @@ TEST_CASE("node: given a sale that replies after its caller timed out, then the 
 TEST_CASE("node: given a chain cut by a crash after each commit, then the customer finds the whole order or none") {
   for (int commits = 0; commits < 6; ++commits) {
     actors::runtime_settings s;
-    s.batch_items_max = 1;  // one commit per step, so a crash can occur between any two steps of a chain
+    s.batch_items_max = 1;  // the smallest commits, so that a crash has the most places to occur
     stepped_node n(crema::cafeteria::cafeteria(), s);
     n.run_until_idle();
     const auto p = n.send("order", {}, coffee());

@@ -1,4 +1,4 @@
-// The causal tree of an aggregate, read from a node's journal, including pending, failed, undone and replayed steps.
+// The causal tree of an aggregate, read from a node's journal, including pending, failed and replayed steps.
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 
@@ -26,7 +26,6 @@ std::string outline(const json& steps, const std::string& indent = "") {
     if (s.contains("message")) text += ":" + s["message"].get<std::string>();
     for (const auto& e : s.value("events", json::array())) text += " " + e.get<std::string>();
     if (s["state"] != "recorded") text += " (" + s["state"].get<std::string>() + ")";
-    if (s.value("undone", false)) text += " (undone)";
     text += "\n" + outline(s["steps"], indent + "  ");
   }
   return text;
@@ -39,14 +38,13 @@ std::string outline(stepped_node& n, std::string_view context, std::uint64_t id)
   return outline(tree["steps"]);
 }
 
-// Checks that each step's cause precedes it in the journal. Asks are the exception, because the partner records first.
+// Checks that each step's cause precedes it in the journal. The steps of a chain share a commit.
 void check_order(const json& steps, const json* cause) {
   for (const auto& s : steps) {
     if (s.contains("queuedMs") && s.contains("handledMs")) CHECK(s["queuedMs"] <= s["handledMs"]);
-    if (cause != nullptr && s.contains("sequence")) {
-      const bool before = (*cause)["sequence"].get<std::uint64_t>() < s["sequence"].get<std::uint64_t>();
-      CHECK(before == (s["cause"] != "ask"));
-      if (s["cause"] != "ask") CHECK((*cause)["handledMs"] <= s["handledMs"]);
+    if (cause != nullptr && s.contains("sequence") && s["cause"] != "ask") {
+      CHECK((*cause)["sequence"] < s["sequence"]);
+      CHECK((*cause)["handledMs"] <= s["handledMs"]);
     }
     check_order(s["steps"], &s);
   }
@@ -178,13 +176,13 @@ TEST_CASE("causal tree: given nothing recorded under a number, then there is no 
   CHECK(n.node().causal_tree(4, 1).is_null());  // a context that only carries views
 }
 
-TEST_CASE("causal tree: given a chain that fails after its partner's step, then that step is shown as undone, with its undo") {
+TEST_CASE("causal tree: given a chain that fails after its partner's step, then the root shows the refusal, and the partner has no tree") {
   bank n;
   (void)n.ask("account", {}, deposit{1, "open"});
   fault late("replied:x");
   CHECK(n.ask("account", 1, transfer{7, "x", "main"}).refused);
   n.advance(milliseconds(100));
-  CHECK(outline(n, "ledger", 1) == "ledger/1 ask Booked (undone)\n  ledger/1 undo:unbook Unbooked\n");
+  CHECK(n.node().causal_tree(n.system().context_named("ledger").index, 1).is_null());
   CHECK(outline(n, "account", 1).ends_with("\naccount/1 request:transfer (refused)\n"));
 }
 

@@ -1,7 +1,6 @@
 // Asks, books and views whose parts live in different shards.
 #include <catch2/catch.hpp>
 
-#include "actors/messaging/ask_message.hpp"
 #include "storage/tables/global_view.hpp"
 #include "tests/actors/overdue_duties.hpp"
 #include "tests/actors/stepped_shards.hpp"
@@ -34,7 +33,7 @@ struct three_sites : testing::stepped_shards {
   }
   report reported() { return (*this)[0].view_row<report>(0, 1).value_or(report{}); }
 
-  void check_whole_or_undone() {
+  void check_whole_or_nothing() {
     std::int64_t ordered = 0;
     const auto orders = rows<order>("order");
     for (const auto& [id, o] : orders) ordered += units_of(o);
@@ -72,7 +71,7 @@ TEST_CASE("across shards: an order takes stock in three shards, and its trace an
   REQUIRE(answer->ok());
   CHECK(w.units_taken() == 7);
   w.wait(1s);
-  w.check_whole_or_undone();
+  w.check_whole_or_nothing();
 
   const auto tree = w[0].node().causal_tree(0, answer->answer->resource.id);
   std::multiset<int> shards;
@@ -82,33 +81,14 @@ TEST_CASE("across shards: an order takes stock in three shards, and its trace an
   CHECK_THAT(w[0].node().metrics(), Contains(R"(crema_cross_shard_asks_total{asker="order",partner="stock"} 2)"));
 }
 
-TEST_CASE("across shards: given one partner refuses, then the others are undone, and no view shows them") {
+TEST_CASE("across shards: given one partner refuses, then the others record nothing") {
   three_sites w;
   const auto answer = w.place_order({from_site(1), from_site(2, initial_stock + 1), from_site(3)});
   w.wait(1s);
   REQUIRE(answer->done());
   CHECK(answer->answer->refused->detail == "Not enough of p.");
   CHECK(w.rows<order>("order").empty());
-  w.check_whole_or_undone();
-}
-
-TEST_CASE("across shards: given a partner hears nothing more of its asker, then its hold stays and is listed until the asker decides") {
-  three_sites w;
-  w.intercepts = [](const actors::message_batch& b) { return b.context == actors::ask_message::to_client; };
-  const auto answer = w.place_order({from_site(1)});
-  w.wait(60s);
-  CHECK(answer->answer->refused);
-  const auto hold = w[1].node().holds({})["holds"].at(0);
-  CHECK(hold["state"] == "waiting for another shard");
-  CHECK(hold["asker"] == "order/3");
-  CHECK(hold["askerShard"] == 0);
-  CHECK(w.units_taken() == 1);
-  CHECK(w.reported().units == 0);
-
-  w.intercepts = {};
-  w.wait(1s);
-  CHECK(w.units_taken() == 0);
-  w.check_whole_or_undone();
+  w.check_whole_or_nothing();
 }
 
 TEST_CASE("across shards: given a silent shard, then its asks are refused at once, and other orders and the view go on") {
@@ -132,7 +112,7 @@ TEST_CASE("across shards: given a silent shard, then its asks are refused at onc
   const auto third = w.place_order({from_site(1)});
   w.wait(1s);
   CHECK(third->ok());
-  w.check_whole_or_undone();
+  w.check_whole_or_nothing();
 }
 
 TEST_CASE("across shards: a book whose amounts are still in another shard is pending, however long that takes") {
@@ -147,10 +127,10 @@ TEST_CASE("across shards: a book whose amounts are still in another shard is pen
   w.intercepts = {};
   w.wait(1s);
   CHECK(w[0].node().inspect("books")["books"][0]["right"]["sum"] == 9);
-  w.check_whole_or_undone();
+  w.check_whole_or_nothing();
 }
 
-TEST_CASE("across shards: a chain ends whole or undone after a crash, or in a backup, at any of its steps") {
+TEST_CASE("across shards: a chain is recorded whole or not at all after a crash, or in a backup, at any of its steps") {
   const auto restored_shards = GENERATE(0U, 1U, 2U, 3U);  // 0: a crash
   bool has_ended = false;
   for (int steps = 0; !has_ended; steps += 2) {
@@ -162,7 +142,7 @@ TEST_CASE("across shards: a chain ends whole or undone after a crash, or in a ba
     restored_shards == 0 ? w.crash() : void(w.restore(restored_shards));
     w.wait(1s);
     if (was_granted) CHECK(w.units_taken() == 7);
-    w.check_whole_or_undone();
+    w.check_whole_or_nothing();
   }
 }
 
@@ -175,11 +155,12 @@ TEST_CASE("across shards: a view whose context is stopped says that it is behind
 }
 
 TEST_CASE("across shards: a view keeps nothing of a record but the events that it projects, and their order") {
-  const auto system = declare();
+  auto system = declare();
+  std::erase_if(system.views[0].projections, [](const auto& p) { return p.event == &type_of<taken>(); });
   storage::journal_record whole;
   whole.subject = {1, 7, "secret key"};
   whole.principal = principal(principal_kind::user, "secret user", {});
-  whole.events = {value::of(compose<returned>(site{1}, product{"secret", 1}, order_id{1}, left{1}))};
+  whole.events = {value::of(compose<taken>(site{1}, product{"secret", 1}, order_id{1}, left{1}))};
   whole.messages.emplace_back().payload = value::of(compose<take>(site{1}, product{"secret", 1}, order_id{1}));
   whole.messages.back().first_id = {5, 1};
   whole.arrived_from = 2;
@@ -196,7 +177,7 @@ TEST_CASE("across shards: an erasure reaches a view without a placement") {
   w.restore(3, {}, {"order/1"});
   w.wait(1s);
   CHECK(w.reported().best_buyer != "Ann");
-  w.check_whole_or_undone();
+  w.check_whole_or_nothing();
 }
 
 }  // namespace crema::warehouse::cross_shard_test

@@ -161,7 +161,6 @@ TEST_CASE("damaged value: given an unreadable outbox entry, then startup fails a
 TEST_CASE("damaged value: given an unreadable row or checkpoint of a view, then only that view stops") {
   const auto spoilt = std::make_shared<damaged_store>(std::shared_ptr<storage::store>(storage::make_memory_store()));
   stepped_node n(cafeteria::cafeteria(), settings(), spoilt);
-  constexpr std::uint16_t sale_pages = 2;
   const auto order_of = [&](const char* phone) {
     CHECK_FALSE(n.ask("order", {}, cafeteria::place_order{phone, "coffee", 1, 10}).refused);
     n.advance(milliseconds(10000));
@@ -169,15 +168,16 @@ TEST_CASE("damaged value: given an unreadable row or checkpoint of a view, then 
   n.run_until_idle();
   order_of("010");
   if (GENERATE(true, false))
-    spoilt->damage(table::views, storage::row_key({true, stored_id_of("salePage")}, 1));
+    spoilt->damage(table::views, storage::row_key({true, stored_id_of("mypage")}, 1));
   else
-    spoilt->damage(table::meta, storage::checkpoint_key(stored_id_of("salePage")));
+    spoilt->damage(table::meta, storage::checkpoint_key(stored_id_of("mypage")));
   n.crash();  // so that the projector does not remember them
   n.run_until_idle();
-  order_of("010");  // its view row comes from a sale, a partner's step that other records confirm
+  CHECK_FALSE(n.ask("order", 1, cafeteria::cancel_order{}).refused);
   order_of("020");
-  CHECK(n.node().list({true, sale_pages}, {}).why().kind == rejection_kind::building);
-  CHECK(n.view_row<cafeteria::mypage>(0, 3).value().phone_number == "020");
+  constexpr std::uint16_t mypages = 0, sale_pages = 2;
+  CHECK(n.node().list({true, mypages}, {}).why().kind == rejection_kind::building);
+  CHECK(n.view_row<cafeteria::sale_page>(sale_pages, 3).value().phone_number == "020");
 }
 
 TEST_CASE("cached states: as many aggregates as cached_max says come back without a read, each as it was left") {

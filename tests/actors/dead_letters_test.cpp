@@ -130,14 +130,6 @@ TEST_CASE("dead letters: a policy's command that its rule rejects is kept") {
   CHECK(n.row<shadow>("shadow", id)->sum == 7);
 }
 
-TEST_CASE("dead letters: an undo that its rule rejects is kept") {
-  post_office n(rejecting<unbook>());
-  const auto id = n.ask("account", {}, deposit{100, "open"}).resource.id;
-  REQUIRE_FALSE(n.ask("account", id, transfer{7, "only a look", "l"}).refused);
-  n.check_keeps_until_mended("unbook");
-  CHECK(n.row<ledger>("ledger", 1)->sum == 0);
-}
-
 TEST_CASE("dead letters: given an ask, when its caller asked again since, then it is given up and books nothing more") {
   post_office n;
   const auto id = n.ask("account", {}, deposit{100, "open"}).resource.id;

@@ -40,7 +40,7 @@ struct seat_couple : command<"seat_couple", place> {};
 struct seat_critic : command<"seat_critic", place> {};
 struct leave : command<"leave"> {};
 
-auto ask_for(std::int64_t number) { return ask(take_seat{number}).undone_by(free_seat{number}).at(number); }
+auto ask_for(std::int64_t number) { return ask(take_seat{number}).at(number); }
 
 outcome seated_as_replied(const given& g) {
   places replied;
@@ -133,7 +133,7 @@ TEST_CASE("fan-out: given one refusal while another ask is open, when the caller
   }
 }
 
-TEST_CASE("fan-out: given two asks to one aggregate, of which the second records nothing, then the first one's hold does not refuse it") {
+TEST_CASE("fan-out: given two asks to one aggregate, of which the second records nothing, then the second sees the first one's step") {
   stepped_node n(theatre(), few_partitions());
   n.run_until_idle();
   const auto answer = n.ask("party", {}, seat_critic{3});

@@ -125,7 +125,8 @@ TEST_CASE("faults: given a slow context, then an answer takes as long as the fau
   check_at_rest(n);
 }
 
-TEST_CASE("faults: given a partner that hangs, then its asker's call times out and is undone, removed, the partner goes on") {
+TEST_CASE(
+    "faults: given a partner that hangs, then the ask times out and leaves nothing, and the partner goes on once the fault is removed") {
   stepped_node n(test_system(), drill());
   open_accounts(n, 1);
   const auto id = add(n, {{"target", "ledger"}, {"kind", "hang"}});

@@ -33,9 +33,7 @@ struct disk {
     storage::encode_message(m, bytes, types);
     put(r, bytes);
   }
-  void put_hold(outbox_ref r) {
-    put(r, std::string(1, '\1') + storage::encode_hold({{r.where.context, 7, {}}, {}, {}, value::of(note{1, "undo"}), {}}, types));
-  }
+  void put_open_record(std::uint64_t sequence) { put(ref(sequence, 0), "\1"); }
   void put(outbox_ref r, const std::string& bytes) {
     const auto t = store->write();
     t->put(storage::table::outbox, storage::outbox_key(r, types), bytes);
@@ -53,7 +51,7 @@ using list = std::vector<std::uint64_t>;
 }  // namespace
 
 TEST_CASE("inbox: a closed inbox drops a new message, because it is on disk") {
-  inbox in(here, 1);
+  inbox in(here);
   CHECK(in.classify(ref(5)) == inbox::verdict::never);
 }
 
@@ -62,7 +60,7 @@ TEST_CASE("inbox: given messages on disk around the barrier, when it reads, then
   for (const auto s : {30U, 10U, 20U, 40U}) d.put_message(ref(s));
   d.put_message(ref(15, 1, {2, 0}));
   d.put_message(ref(15, 1, {2, 2}));
-  inbox in(here, 1);
+  inbox in(here);
   in.open();
   CHECK(in.classify(ref(10)) == inbox::verdict::later);  // the barrier's position is not known yet
   in.barrier_passed(30);
@@ -82,7 +80,7 @@ TEST_CASE("inbox: given more messages on disk than fit in one read, then further
   disk d;
   for (std::uint64_t s = 1; s <= 10; ++s)
     for (std::uint32_t i = 1; i <= 2; ++i) d.put_message(ref(s, i));
-  inbox in(here, 1);
+  inbox in(here);
   in.open();
   in.barrier_passed(10);
   list all;
@@ -96,7 +94,7 @@ TEST_CASE("inbox: given more messages on disk than fit in one read, then further
 TEST_CASE("inbox: given too many stashed messages, when they are dropped, then another barrier reloads them from disk in order") {
   disk d;
   for (std::uint64_t s = 1; s <= 4; ++s) d.put_message(ref(s));
-  inbox in(here, 1);
+  inbox in(here);
   in.open();
   in.barrier_passed(2);
   CHECK(in.classify(ref(3)) == inbox::verdict::later);
@@ -113,27 +111,22 @@ TEST_CASE("inbox: given too many stashed messages, when they are dropped, then a
   CHECK(in.classify(ref(5)) == inbox::verdict::now);
 }
 
-TEST_CASE("inbox: given holds on disk, then those of an earlier run are abandoned steps, and none is read as a message") {
+TEST_CASE("inbox: given open records on disk, then none is read as a message") {
   disk d;
-  d.put_hold(ref(5, 0));
+  d.put_open_record(5);
   d.put_message(ref(6));
-  d.put_hold(ref(20, 0));
+  d.put_open_record(20);
   d.put_message(ref(21));
-  d.put_hold(ref(5, 0, {2, 2}));
-  inbox in(here, 10);
+  inbox in(here);
   in.open();
   in.barrier_passed(30);
-  const auto left = in.left_steps(*d.store->read(), d.types);
-  REQUIRE(left.size() == 1);
-  CHECK(left[0].ref == ref(5, 0));
-  CHECK(left[0].held.undo.as<note>() != nullptr);
   CHECK(d.read(in) == list{6, 21});
 }
 
-TEST_CASE("inbox: given nothing but holds of this run, when it reads, then it is live") {
+TEST_CASE("inbox: given nothing but open records, when it reads, then it is live") {
   disk d;
-  for (std::uint64_t s = 20; s < 30; ++s) d.put_hold(ref(s, 0));
-  inbox in(here, 10);
+  for (std::uint64_t s = 20; s < 30; ++s) d.put_open_record(s);
+  inbox in(here);
   in.open();
   in.barrier_passed(40);
   CHECK(d.read(in, 3).empty());
@@ -143,7 +136,7 @@ TEST_CASE("inbox: given nothing but holds of this run, when it reads, then it is
 TEST_CASE("inbox: given a live one, when it is opened again, then it reads from the beginning") {
   disk d;
   d.put_message(ref(1));
-  inbox in(here, 1);
+  inbox in(here);
   in.open();
   in.barrier_passed(1);
   (void)d.read(in);
@@ -157,12 +150,10 @@ TEST_CASE("inbox: given a live one, when it is opened again, then it reads from 
 TEST_CASE("inbox: given stored bytes that are not a message, then reading reports an error") {
   disk d;
   d.put(ref(1), "\x01\xff\xff");
-  inbox in(here, 100);
+  inbox in(here);
   in.open();
   in.barrier_passed(1);
   CHECK_THROWS_AS(d.read(in), decode_error);
-  d.put(ref(2, 0), "\x01\xff\xff");
-  CHECK_THROWS_AS(in.left_steps(*d.store->read(), d.types), decode_error);
 }
 
 }  // namespace crema::inbox_test

@@ -158,24 +158,24 @@ TEST_CASE("named timers: a timer that is on its way when it is cancelled is not 
   CHECK(was_overtaken);
 }
 
-TEST_CASE("named timers: a timer that comes due under a pending step waits for it, and counts only if that is undone") {
+TEST_CASE("named timers: a timer that comes due under a pending step waits for it, and counts only if that is dropped") {
   const auto [tag, says, expected] = GENERATE(table<const char*, const char*, const char*>(
-      {{"", "yes", "(a)()"}, {"", "no", "(a)()a"}, {"b", "yes", "(a)(b)b"}, {"b", "no", "(a)(b)a"}, {"", "crash", "(a)()a"}}));
+      {{"", "yes", "(a)()"}, {"", "no", "(a)a"}, {"b", "yes", "(a)(b)b"}, {"b", "no", "(a)a"}, {"", "crash", "(a)a"}}));
   CAPTURE(tag, says);
   inn_shards n;
   n.ask_through_guest({"x", tag, 100}, says);
   n.wait(900ms);
-  CHECK(n.steps().ends_with(")"));
+  CHECK(n.steps() == "(a)");
   if (says == std::string("crash")) n.crash();
   CHECK(n.steps_at_rest() == expected);
 }
 
-TEST_CASE("named timers: the aggregate's later step counts, though an earlier one is confirmed after it") {
+TEST_CASE("named timers: a command that has waited for a pending step replaces or cancels the timer of that step") {
   const auto [earlier, later, expected] =
       GENERATE(table<const char*, const char*, const char*>({{"b", "", "(a)(b)()"}, {"", "c", "(a)()(c)c"}}));
   inn_shards n;
   n.ask_through_guest({"x", earlier, 2000}, "yes");
-  n.set({"x", later, 2000});
+  (void)n[0].send("clock", 1, compose<set_alarm>(client_operation{"x", later, 2000}));
   CHECK(n.steps_at_rest() == expected);
 }
 

@@ -11,24 +11,30 @@ struct lease {
   std::string door, tenant;
   static field_list fields() { return {field<&lease::door>("door"), field<&lease::tenant>("tenant")}; }
 };
-struct locker : state<"locker", lease, voided> {};
-struct leased : event<"Leased", lease, voided> {};
+struct vacated {
+  bool vacated = false;
+  static field_list fields() { return {field<&vacated::vacated>("vacated")}; }
+};
+struct locker : state<"locker", lease, vacated> {};
+struct leased : event<"Leased", lease, vacated> {};
 struct rent : command<"rent", lease> {};
-struct assign : command<"assign", lease, voided> {};
+struct assign : command<"assign", lease, vacated> {};
 struct inspect : command<"inspect", lease> {};
 struct sublet : command<"sublet", lease> {};
 struct without_key : command<"without_key", lease> {};
 struct office : state<"office"> {};
 struct approve : command<"approve"> {};
 
+bool archived(const locker& s) { return s.vacated; }
+
 result<outcome> decide(const locker&, const rent& c, const given& g) {
   trip("rent", c.tenant);
-  return g.exists ? nothing() : record_event<leased>(c, voided{});
+  return g.exists ? nothing() : record_event<leased>(c, vacated{});
 }
 result<outcome> decide(const locker&, const assign& c, const given&) { return record_event<leased>(c); }
 result<outcome> decide(const locker&, const inspect&, const given&) { return nothing(); }
-result<outcome> decide(const locker&, const sublet& c, const given&) { return ask(approve{}).recording_if_rejected<leased>(c, voided{}); }
-result<outcome> decide(const locker&, const without_key& c, const given&) { return record_event<leased>(c, voided{}); }
+result<outcome> decide(const locker&, const sublet& c, const given&) { return ask(approve{}).recording_if_rejected<leased>(c, vacated{}); }
+result<outcome> decide(const locker&, const without_key& c, const given&) { return record_event<leased>(c, vacated{}); }
 result<outcome> decide(const office&, const approve&, const given&) { return rejection::conflict("No."); }
 
 system_declaration declare_lockers(bool is_keyed) {

@@ -198,8 +198,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE(
-    "poison: given a decider that throws after its partner's step, then the request fails, that step is undone, and nothing is kept") {
+TEST_CASE("poison: given a decider that throws after its partner's step, then the request fails, and that step is dropped") {
   poison_node n;
   const auto id = n.opened();
   fault once("replied:t", 1);
@@ -210,111 +209,10 @@ TEST_CASE(
   CHECK(n.row<account>("account", id)->tags == "open,");
   CHECK_FALSE(n.row<ledger>("ledger", 1));
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
-  CHECK(n.node().metrics().find("crema_steps_undone_total 1") != std::string::npos);
+  CHECK(n.node().metrics().find("crema_steps_dropped_total 1") != std::string::npos);
   check_at_rest(n);
   CHECK_FALSE(n.ask("account", id, transfer{7, "t", "l"}).refused);
   CHECK(n.row<ledger>("ledger", 1)->sum == 7);
-}
-
-TEST_CASE(
-    "poison: given an undo that keeps throwing, then it is tried for ever, ever more slowly, and shown, done, nothing of it is left") {
-  poison_node n;
-  const auto id = n.opened();
-  CHECK_FALSE(n.ask("account", id, transfer{1, "before", "l"}).refused);
-  REQUIRE(n.node().ready());  // so that startup is not the cause of the state below
-  fault once("replied:t", 1);
-  fault always("unbook:t");
-  const auto p = n.send("account", id, transfer{7, "t", "l"});
-  n.advance(milliseconds(2000));
-  CHECK(p->answer->refused);
-  REQUIRE(n.node().dead_letters({}).size() == 1);  // the request
-  CHECK(n.row<ledger>("ledger", 1)->sum == 8);
-  const auto ledger_of = [&] {
-    const auto tree = n.node().inspect("supervisors");
-    for (const auto& c : tree["children"])
-      if (c["name"] == "ledger") return c;
-    return nlohmann::json();
-  };
-  const auto shown = ledger_of().at("undos").at(0);
-  CHECK(shown["aggregate"] == "ledger/1");
-  CHECK(shown["undo"] == "unbook");
-  CHECK(shown["tries"].get<int>() == thrown("unbook:t"));
-  CHECK(shown["lastError"] == "a fault was armed: unbook:t");
-  CHECK(shown["since"].is_string());
-  CHECK(shown["nextTryInMs"].get<int>() > 0);
-  CHECK(n.node().health()["undos"]["failing"] == 1);
-  CHECK(n.node().causal_tree(n.system().context_named("ledger").index, 1).dump().find("its undo (unbook) failed") != std::string::npos);
-
-  // It affects readiness, the in-flight gauge and the stored hold. Its aggregate keeps handling commands.
-  CHECK_FALSE(n.node().ready());
-  CHECK(n.shared().dispatcher.compensations() == 1);
-  CHECK(n.rows_in(storage::table::outbox) == 1);
-  const auto beside = n.send("account", id, transfer{2, "beside", "l"});
-  n.advance(milliseconds(1500));  // it may be restarting after an attempt
-  REQUIRE(beside->answers == 1);
-  CHECK_FALSE(beside->answer->refused);
-  CHECK(n.row<ledger>("ledger", 1)->sum == 10);
-
-  const auto tries_within = [&](milliseconds d) {
-    const auto before = thrown("unbook:t");
-    n.advance(d);
-    return thrown("unbook:t") - before;
-  };
-  (void)tries_within(std::chrono::minutes(2));
-  const auto slow = tries_within(std::chrono::minutes(5));
-  CHECK(slow >= 5);   // at most a minute apart …
-  CHECK(slow <= 10);  // … and at least half of that
-
-  n.crash();
-  n.advance(milliseconds(2000));
-  CHECK_FALSE(n.node().ready());
-  always.heal();
-  n.advance(std::chrono::minutes(1));
-  CHECK(n.row<ledger>("ledger", 1)->sum == 3);
-  CHECK_FALSE(ledger_of().contains("undos"));
-  n.settle_letter(n.node().dead_letters({})[0]["id"].get<std::uint64_t>(), false);
-  check_at_rest(n);
-}
-
-TEST_CASE(
-    "poison: given an undo that needs a partner itself, when that partner is stopped or fails intermittently, then the undo waits for it "
-    "and is not lost") {
-  for (const bool stopped : {true, false}) {
-    CAPTURE(stopped);
-    poison_node n;
-    const auto id = n.opened();
-    fault once("replied:deep", 1);
-    if (stopped) n.switch_context("shadow", false);
-    fault twice("note:undone", stopped ? 0 : 2);
-    const auto p = n.send("account", id, transfer{7, "deep", "l"});
-    n.advance(milliseconds(1000));
-    REQUIRE(p->answers == 1);
-    CHECK(p->answer->refused->kind == rejection_kind::failed);
-    if (stopped) {
-      CHECK(n.row<ledger>("ledger", 1)->sum == 7);
-      CHECK(n.shared().dispatcher.compensations() == 1);
-      n.switch_context("shadow", true);
-      n.advance(milliseconds(10000));
-    }
-    CHECK_FALSE(n.row<ledger>("ledger", 1));
-    CHECK(n.row<shadow>("shadow", 99)->tags == "undone,");
-    check_at_rest(n);
-  }
-}
-
-TEST_CASE("poison: given an undo that sets a timer, then nothing counts as under way before it is due, nor after a restart") {
-  poison_node n;
-  const auto id = n.opened();
-  fault once("replied:with a timer", 1);
-  (void)n.send("account", id, transfer{7, "with a timer", "l"});
-  n.advance(milliseconds(1000));
-  REQUIRE(n.rows_in(storage::table::timers) == 1);
-  CHECK(n.shared().dispatcher.compensations() == 0);
-
-  n.crash();
-  n.advance(std::chrono::minutes(2));
-  CHECK(n.rows_in(storage::table::timers) == 0);
-  CHECK(n.shared().dispatcher.compensations() == 0);
 }
 
 TEST_CASE(

@@ -16,24 +16,20 @@ struct entry : row<"entry", signature> {};
 struct submitted : event<"Submitted", signature> {};
 struct lapsed : event<"Lapsed", signature> {};
 struct stamped : event<"Stamped", signature> {};
-struct unstamped : event<"Unstamped", signature> {};
 struct filed : event<"Filed", signature> {};
-struct submit : command<"submit", signature> {};
+struct submit : command<"submit"> {};
 struct lapse : command<"lapse"> {};
 struct add_stamp : command<"add_stamp"> {};
-struct remove_stamp : command<"remove_stamp"> {};
 struct file_form : command<"file_form"> {};
 
 signature of(const given& g) { return {g.principal.text()}; }
 
-result<outcome> decide(const form&, const submit& c, const given& g) {
-  if (!g.reply<stamped>()) return ask(add_stamp{}).undone_by(remove_stamp{});
-  if (c.text == "invalid") return rejection::conflict("No.");
+result<outcome> decide(const form&, const submit&, const given& g) {
+  if (!g.reply<stamped>()) return ask(add_stamp{});
   return record_event<submitted>(of(g)).then_after("deadline", std::chrono::seconds(5), lapse{});
 }
 result<outcome> decide(const form&, const lapse&, const given& g) { return record_event<lapsed>(of(g)); }
 result<outcome> decide(const stamp&, const add_stamp&, const given& g) { return record_event<stamped>(of(g)); }
-result<outcome> decide(const stamp&, const remove_stamp&, const given& g) { return record_event<unstamped>(of(g)); }
 result<outcome> decide(const folder&, const file_form&, const given& g) { return record_event<filed>(of(g)); }
 
 void apply(rows<entry>& all, const filed&, const event_meta& m) { all.put(m.id, compose<entry>(signature{m.principal.text()})); }
@@ -41,7 +37,7 @@ void apply(rows<entry>& all, const filed&, const event_meta& m) { all.put(m.id, 
 system_declaration declare_office() {
   system_builder s("office");
   s.context<form>("form", "form", "forms").handles<submit, lapse>().records<submitted, lapsed>().asks<add_stamp>();
-  s.context<stamp>("stamp", "stamp", "stamps").handles<add_stamp, remove_stamp>().records<stamped, unstamped>();
+  s.context<stamp>("stamp", "stamp", "stamps").handles<add_stamp>().records<stamped>();
   s.context<folder>("folder", "folder", "folders").handles<file_form>().records<filed>();
   s.view<entry>("folder", "entry", "entries").per_aggregate().projects<filed>();
   s.whenever<stamped>().tell<file_form>();
@@ -57,19 +53,18 @@ std::vector<std::string> principals_of_events(stepped_node& n) {
   return all;
 }
 
-TEST_CASE("principal: asks, messages and undos inherit it, whenever the node crashes") {
-  const std::string text = GENERATE("valid", "invalid");
+TEST_CASE("principal: asks and messages inherit it, whenever the node crashes") {
   for (int steps = 0, left = 1; left > 0; ++steps) {
-    CAPTURE(text, steps);
+    CAPTURE(steps);
     stepped_node n(declare_office());
     n.run_until_idle();
-    n.send({.id = {}, .command = value::of(compose<submit>(signature{text})), .principal = tablet});
+    n.send({.id = {}, .command = value::of(submit{}), .principal = tablet});
     for (int i = 0; i < steps && left > 0; ++i) left = n.step() ? 1 : 0;
     n.crash();
     n.run_until_idle();
     const auto all = principals_of_events(n);
     CHECK(all == std::vector<std::string>(all.size(), "device 3 (Tablet)"));
-    if (left == 0) CHECK(all.size() == (text == "valid" ? 3U : 2U));
+    if (left == 0) CHECK(all.size() == 3);
   }
 }
 

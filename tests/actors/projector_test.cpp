@@ -32,7 +32,7 @@ TEST_CASE("projector: the checkpoint of a view without changes advances, so that
   n.run_until_idle();
   for (int i = 0; i < 2100; ++i) REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).refused);
   n.run_until_idle();
-  CHECK(storage::projection(storage::views_of(n.system(), 0), *n.disk(), n.shared().types).position() > 2000);
+  CHECK(storage::projection(storage::views_of(n.system(), 0), *n.disk()).position() > 2000);
 }
 
 }  // namespace crema::projector_test

@@ -3,7 +3,6 @@
 #include <caf/send.hpp>
 
 #include "actors/supervision/services.hpp"
-#include "tests/actors/patient_asker.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::safeguards_test {
@@ -13,13 +12,10 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr std::uint16_t ledgers = 1, shadows = 2, desk = 3;
-const storage::address first_ledger{ledgers, 1, {}};
+constexpr std::uint16_t shadows = 2, desk = 3;
 
 struct plain_node : stepped_node {
   explicit plain_node(actors::runtime_settings s = few_partitions()) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
-
-  bool holds_a_step() { return shared().holds.askers_of(first_ledger) != actors::pending_holds::askers::none; }
 };
 
 }  // namespace
@@ -46,50 +42,6 @@ TEST_CASE("safeguard: given a step that is not on disk yet, when its aggregate w
     CHECK(n.row<account>("account", 1)->tags == "a,b,");
     check_accounts(n);
   }
-}
-
-TEST_CASE(
-    "safeguard: given a step that may still be taken back, when a caller's command finds nothing to do, then it is told to ask again") {
-  plain_node n;
-  patient_asker asker(n, "l");
-  const auto while_pending = n.ask("ledger", {}, look_over{"l"});
-  REQUIRE(while_pending.refused);
-  CHECK(while_pending.refused->kind == rejection_kind::overloaded);
-  asker.give_up();
-  n.run_until_idle();
-  n.advance(milliseconds(10));
-  CHECK_FALSE(n.row<ledger>("ledger", 1));
-  CHECK_FALSE(n.ask("ledger", {}, look_over{"l"}).refused);
-  check_at_rest(n);
-}
-
-TEST_CASE("safeguard: given a crash with a step that nobody confirmed, when the node starts, then the step is pending until it is undone") {
-  plain_node n(lanes_one_by_one());
-  (void)n.send("account", {}, transfer{1, "t", "l"});
-  while (n.rows_in(storage::table::outbox) == 0) REQUIRE(n.step());
-  n.crash();
-  CHECK(n.holds_a_step());
-  CHECK_FALSE(n.node().ready());
-  n.run_until_idle();
-  CHECK_FALSE(n.holds_a_step());
-  check_accounts(n);
-  check_at_rest(n);
-}
-
-TEST_CASE("safeguard: given a lane that starts, when a caller came before an undo, then the undo goes first") {
-  plain_node n;
-  patient_asker asker(n, "l");
-  const auto lane = n.shared().locations.lane_of({ledgers, 0, "l"});
-  caf::anon_send_exit(n.shared().directory.partition(lane).get(), caf::exit_reason::kill);
-  n.advance_without_disk(milliseconds(500));  // the restarted actor waits for its barrier
-  const auto caller = n.send("ledger", {}, look_over{"l"});
-  n.run_actors();
-  REQUIRE(caller->answers == 0);
-  asker.give_up();
-  n.run_actors();
-  n.run_until_idle();
-  CHECK(caller->ok());
-  check_at_rest(n);
 }
 
 TEST_CASE("safeguard: given a projector of an older epoch, when it writes, then nothing of it happens and a new one shows the event once") {

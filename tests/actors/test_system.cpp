@@ -13,11 +13,11 @@ result<outcome> decide(const account&, const transfer& c, const given& g) {
   trip("decide", c.tag);
   if (c.tag == "by number") return ask(book{c.ledger, c.tag, c.amt}).at(7);
   if (!g.reply<booked>()) {
-    auto o = ask(book{c.ledger, c.tag, c.amt}).undone_by(unbook{c.ledger, c.tag, c.amt});
+    auto o = ask(book{c.ledger, c.tag, c.amt});
     return c.keep_refusal ? std::move(o).recording_if_rejected(transfer_refused{c.tag}) : std::move(o);
   }
   trip("replied", c.tag);
-  if (c.tag == "only a look") return nothing();
+  if (c.tag == "only the ledger") return nothing();
   return record_event(transferred{c.amt, c.tag, c.ledger});
 }
 
@@ -72,23 +72,11 @@ result<outcome> decide(const ledger&, const book& c, const given&) {
   return record_event(booked{c.ledger, c.amt});
 }
 
-result<outcome> decide(const ledger& s, const unbook& c, const given& g) {
-  trip("unbook", c.tag);
-  if (c.tag.rfind("deep", 0) == 0 && !g.reply<noted>()) return ask(note{0, "undone"}).at(99);  // an undo that needs a partner itself
-  if (!g.exists || s.sum < c.amt) return rejection::conflict("The ledger does not hold that.");
-  if (c.tag == "with a timer") return record_event(unbooked{c.ledger, c.amt}).then_after(std::chrono::minutes(1), look_over{c.ledger});
-  return record_event(unbooked{c.ledger, c.amt});
-}
-
-result<outcome> decide(const ledger&, const look_over&, const given&) { return nothing(); }
-
 void evolve(ledger& s, const booked& e) { s = {e.ledger, s.sum + e.amt, s.entries + 1}; }
-void evolve(ledger& s, const unbooked& e) { s = {e.ledger, s.sum - e.amt, s.entries - 1}; }
 
 result<outcome> decide(const shadow&, const note& c, const given& g) {
   trip("note", c.tag);
-  if (c.tag.rfind("ask", 0) == 0 && !g.reply<booked>())
-    return ask(book{"shadows", c.tag, c.amt}).undone_by(unbook{"shadows", c.tag, c.amt});
+  if (c.tag.rfind("ask", 0) == 0 && !g.reply<booked>()) return ask(book{"shadows", c.tag, c.amt});
   return record_event(noted{c.amt, c.tag});
 }
 
@@ -110,11 +98,7 @@ system_declaration test_system() {
       .records<deposited, transferred, transfer_refused, account_closed, reminder_set, rung>()
       .on_create<deposit>()
       .asks<book>();
-  s.context<ledger>("ledger", "ledger", "ledgers")
-      .handles<book, unbook, look_over>()
-      .records<booked, unbooked>()
-      .keyed_by<book, unbook, look_over>([](const auto& c) { return c.ledger; })
-      .asks<note>();
+  s.context<ledger>("ledger", "ledger", "ledgers").handles<book>().records<booked>().keyed_by<book>(&book::ledger);
   s.context<shadow>("shadow", "shadow", "shadows").handles<note>().records<noted>().asks<book>();
   s.context("desk");
   s.whenever<deposited>().tell<note>([](const deposited& e) { return note{e.amt, e.tag}; });

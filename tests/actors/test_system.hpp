@@ -64,10 +64,6 @@ struct transfer {
             field<&transfer::keep_refusal>("keepRefusal")};
   }
 };
-struct undo_transfer {
-  static constexpr std::string_view type_name = "undo_transfer";
-  static std::vector<field_spec> fields() { return {}; }
-};
 struct close_account {
   static constexpr std::string_view type_name = "close_account";
   static std::vector<field_spec> fields() { return {}; }
@@ -137,31 +133,11 @@ struct book {
   std::int64_t amt = 0;
   static std::vector<field_spec> fields() { return {field<&book::ledger>("ledger"), field<&book::tag>("tag"), field<&book::amt>("amt")}; }
 };
-struct unbook {
-  static constexpr std::string_view type_name = "unbook";
-  std::string ledger{}, tag{};
-  std::int64_t amt = 0;
-  static std::vector<field_spec> fields() {
-    return {field<&unbook::ledger>("ledger"), field<&unbook::tag>("tag"), field<&unbook::amt>("amt")};
-  }
-};
-/// A command that changes nothing.
-struct look_over {
-  static constexpr std::string_view type_name = "look_over";
-  std::string ledger{};
-  static std::vector<field_spec> fields() { return {field<&look_over::ledger>("ledger")}; }
-};
 struct booked {
   static constexpr std::string_view type_name = "Booked";
   std::string ledger{};
   std::int64_t amt = 0;
   static std::vector<field_spec> fields() { return {field<&booked::ledger>("ledger"), field<&booked::amt>("amt")}; }
-};
-struct unbooked {
-  static constexpr std::string_view type_name = "Unbooked";
-  std::string ledger{};
-  std::int64_t amt = 0;
-  static std::vector<field_spec> fields() { return {field<&unbooked::ledger>("ledger"), field<&unbooked::amt>("amt")}; }
 };
 
 struct shadow {
@@ -205,11 +181,7 @@ void evolve(account& s, const rung& e);
 inline bool archived(const account& s) { return s.closed; }
 
 result<outcome> decide(const ledger&, const book& c, const given&);
-result<outcome> decide(const ledger& s, const unbook& c, const given& g);
-result<outcome> decide(const ledger&, const look_over&, const given&);
 void evolve(ledger& s, const booked& e);
-void evolve(ledger& s, const unbooked& e);
-inline bool archived(const ledger& s) { return s.entries == 0; }
 
 result<outcome> decide(const shadow&, const note& c, const given& g);
 void evolve(shadow& s, const noted& e);

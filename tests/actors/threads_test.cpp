@@ -42,7 +42,7 @@ struct charged : event<"Charged", total> {};
 struct add_charge : command<"add_charge", total> {};
 
 result<outcome> decide(const bill&, const open_bill& c, const given& g) {
-  if (g.replies.empty()) return ask<add_charge>(c).undone_by<add_charge>(total{-c.total});
+  if (g.replies.empty()) return ask<add_charge>(c);
   return record_event<bill_opened>(c);
 }
 result<outcome> decide(const bill& s, const open_bill_forever& c, const given& g) {
@@ -173,8 +173,7 @@ TEST_CASE("threads: given many callers, readers, and supervisors that are killed
     done = true;
     reader.join();
     killer.join();
-    // Eventually every cancellation completes, and the sales of killed chains are undone. A caller gets its rejection just before the undo
-    // is sent, so an empty outbox alone does not prove completion.
+    // Eventually every cancellation completes.
     running_node::until([&] { return n.all_settled() && n.counted() == standing; });
     CHECK(n.counted() == standing);
     CHECK(missed == 0);
@@ -233,7 +232,7 @@ TEST_CASE("threads: given many callers and changing faults on routes and handler
   for (const auto& fault : report.faults) FAIL_CHECK(fault);
 }
 
-TEST_CASE("threads: given a rule that never returns after its partner's step, then that step is undone, and the node can stop") {
+TEST_CASE("threads: given a rule that never returns after its partner's step, then that step is dropped, and the node can stop") {
   tests::temporary_directory directory;
   process::watchdog::configure({std::chrono::milliseconds(100)});
   actors::runtime_settings settings;
@@ -242,7 +241,7 @@ TEST_CASE("threads: given a rule that never returns after its partner's step, th
   CHECK(n.ask("bill", {}, compose<open_bill_forever>(total{1000})).refused.value().kind == rejection_kind::failed);
   CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("open_bill_forever of bill/1 did not return"));
   running_node::until([&] { return n.node->holds({}).at("holds").empty() && n.all_settled(); });
-  CHECK(n.node->get({false, n.system.context_named("charge").index}, 1).value().row.as<charge>()->total == 0);
+  CHECK_FALSE(n.node->get({false, n.system.context_named("charge").index}, 1));
   CHECK_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
   process::watchdog::configure({});
 }

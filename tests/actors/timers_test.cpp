@@ -142,7 +142,7 @@ TEST_CASE("timers: given a decision that records nothing, then its timer is set 
   check_at_rest(n);
 }
 
-TEST_CASE("timers: given a partner that only sets a timer, then it fires if the asker records, and nothing is undone if not") {
+TEST_CASE("timers: given a partner that only sets a timer, then it fires only if the chain commits") {
   timer_node n;
   (void)n.ask("account", {}, transfer{10, "open", "l"});
   const bool fails = GENERATE(false, true);
@@ -194,12 +194,12 @@ TEST_CASE("timers: given many that are due together, then they fill no outbox, a
   check_at_rest(n);
 }
 
-TEST_CASE("outcome: given a decision that records nothing after an ask, then the partner's step is undone") {
+TEST_CASE("outcome: given a decision that records nothing after an ask, then the partner's step is recorded") {
   timer_node n;
   (void)n.ask("account", {}, transfer{10, "open", "l"});
-  CHECK_FALSE(n.ask("account", 1, transfer{7, "only a look", "l"}).refused);
-  n.run_until_idle();
-  CHECK(all_rows<ledger>(n, "ledger").at(1).sum == 10);
+  CHECK_FALSE(n.ask("account", 1, transfer{7, "only the ledger", "l"}).refused);
+  CHECK(all_rows<ledger>(n, "ledger").at(1).sum == 17);
+  CHECK(n.tags() == "open,");
 }
 
 TEST_CASE("outcome: given an ask by number for a partner that is found by a key, then the request fails") {

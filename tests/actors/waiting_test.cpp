@@ -1,10 +1,9 @@
-// The operator's report of pending steps and durable messages, each with its reason and age.
+// The operator's report of durable messages, each with its reason and age.
 #include <nlohmann/json.hpp>
 
 #include "core/encoding/json.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/books.hpp"
-#include "tests/actors/patient_asker.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::waiting_test {
@@ -23,7 +22,6 @@ struct waiting_node : stepped_node {
     (void)ask("account", {}, deposit{1, "open"});
   }
   json messages() { return node().outbox({}).at("messages"); }
-  json holds() { return node().holds({}).at("holds"); }
   std::string now() { return to_iso_text(clock().wall()); }
   void nobody_can_be_told() {
     sink->answers = [](const outgoing_notification&) { return delivery_report{call_verdict::kind::retry, "busy"}; };
@@ -191,44 +189,6 @@ TEST_CASE("outbox: given two drops that race with the start of the context, then
   CHECK(change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == dropped);
   CHECK(n.row<shadow>("shadow", 1)->tags == "open,a,");
   check_at_rest(n);
-}
-
-TEST_CASE("holds: given a step that its caller has not confirmed, then it is listed with its caller and its undo") {
-  waiting_node n;
-  patient_asker asker(n, "l");
-  const auto step =
-      json{{"aggregate", "ledger/1"}, {"asker", "account/1"}, {"undo", "unbook"}, {"state", "caller in progress"}, {"since", n.now()}};
-  CHECK(n.node().holds({}) == json{{"holds", json::array({step})}, {"more", 0}});
-  CHECK(n.node().holds(accounts).at("holds").empty());
-  asker.give_up();
-  n.run_until_idle();
-  CHECK(n.holds().empty());
-}
-
-TEST_CASE("holds: given an undo that keeps throwing, then its step is listed with the error and the next attempt, also after a restart") {
-  waiting_node n;
-  fault once("replied:t", 1);
-  fault always("unbook:t");
-  (void)n.send("account", 1, transfer{7, "t", "l"});
-  n.run_until_idle();
-  const auto since = n.now();
-  for (const bool restarted : {false, true}) {
-    CAPTURE(restarted);
-    if (restarted) n.crash();
-    n.advance(milliseconds(2000));
-    const auto all = n.holds();
-    REQUIRE(all.size() == 1);
-    CHECK(all[0]["aggregate"] == "ledger/1");
-    CHECK(all[0]["state"] == "failing");
-    CHECK(all[0]["since"] == since);
-    CHECK(all[0]["tries"] >= 5);
-    CHECK(all[0]["lastError"] == "a fault was armed: unbook:t");
-    CHECK(all[0]["nextTryInMs"] > 0);
-    CHECK(all[0].contains("asker") == !restarted);
-  }
-  always.heal();
-  n.advance(std::chrono::minutes(1));
-  CHECK(n.holds().empty());
 }
 
 }  // namespace crema::waiting_test

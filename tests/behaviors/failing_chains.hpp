@@ -1,4 +1,4 @@
-// Makes chains fail after a partner has recorded its step, so that the node must undo that step. Random faults rarely hit that moment.
+// Makes chains fail after a partner has taken its step, so that the node must drop that step. Random faults rarely hit that moment.
 #pragma once
 
 #include <array>
@@ -18,6 +18,9 @@
 
 namespace crema::testing {
 
+/// How often with_failing_chain has rejected a command.
+inline int rejections_injected = 0;
+
 inline bool one_reply_in_five(const given& g) { return placement_hash(g.now.ms + g.number() + std::ssize(g.replies)) % 5 == 0; }
 
 /// After each reply of a partner, `Command` is rejected if `fails` returns true. A handler is a plain function pointer, so the latest
@@ -31,8 +34,9 @@ system_declaration with_failing_chain(system_declaration system, std::function<b
     if (handler.type != &type_of<Command>()) continue;
     original = handler;
     handler.decide = [](const void* state, const void* command, const given& g) -> result<outcome> {
-      if (!g.replies.empty() && should_fail(g)) return rejection::conflict("The test makes this chain fail.");
-      return original.decide(state, command, g);
+      if (g.replies.empty() || !should_fail(g)) return original.decide(state, command, g);
+      ++rejections_injected;
+      return rejection::conflict("The test makes this chain fail.");
     };
   }
   return system;
@@ -40,16 +44,13 @@ system_declaration with_failing_chain(system_declaration system, std::function<b
 
 /// Totals over all seeds, to check that the runs reached the cases that a test is about.
 struct simulation_totals {
-  std::map<const record_type*, int> events, undo_events;
+  std::map<const record_type*, int> events;
   std::set<std::string_view> cross_shard_commands;
+  int failed_chains = 0;  ///< by with_failing_chain
 
   template <record Event>
   int recorded() {
     return events[&type_of<Event>()];
-  }
-  template <record Event>
-  int recorded_as_undo() {
-    return undo_events[&type_of<Event>()];
   }
 };
 
@@ -58,6 +59,7 @@ inline simulation_totals simulate(const sim::workload& workload, const std::func
                                   std::uint64_t seed_count = 15) {
   constexpr std::array<shard_id, 8> shard_counts{16, 1, 2, 1, 3, 1, 2, 1};
   simulation_totals totals;
+  rejections_injected = 0;
   const auto [first, last] = seeds(seed_count);
   for (auto seed = first; seed <= last; ++seed) {
     INFO("CREMA_SEEDS=" << seed);
@@ -67,7 +69,7 @@ inline simulation_totals simulate(const sim::workload& workload, const std::func
     plan.ignores_placements = seed % 4 == 2;
     plan.show = [&](const sim::final_state& end) {
       for (const auto& r : end.journal) {
-        for (const auto& e : r.events) ++(r.compensating ? totals.undo_events : totals.events)[&e.type()];
+        for (const auto& e : r.events) ++totals.events[&e.type()];
         if (r.arrived_from && !plan.ignores_placements)
           for (const auto& m : r.messages) totals.cross_shard_commands.insert(m.payload.type().name);
       }
@@ -75,6 +77,7 @@ inline simulation_totals simulate(const sim::workload& workload, const std::func
     };
     REQUIRE(sim::run(workload, plan).found.all() == std::vector<std::string>{});
   }
+  totals.failed_chains = rejections_injected;
   return totals;
 }
 

@@ -101,14 +101,13 @@ def test_what_has_no_tree(node):
     assert node.request("OPTIONS", "/orders/1/trace").headers["Allow"] == "GET, HEAD, OPTIONS"
 
 
-def test_what_was_voided_still_has_its_tree(make_node):
+def test_a_partner_of_a_failed_chain_still_has_its_tree(make_node):
     node = make_node({"payment.slow.minMs": 300, "payment.slow.maxMs": 300, "payment.bulkhead.callTimeoutMs": 100})
     assert node.post("/orders", json=crema.order_body()).status_code == 504
     nothing_under_way(node)
     assert node.get("/payments/1").status_code == 404
-    # It is undone if the payment recorded its step before it learned that the caller had given up.
     root, = node.get("/payments/1/trace").json()["steps"]
-    assert root.get("undone") or root["state"] == "refused"
+    assert root["state"] == "refused"
     assert [(mark["kind"], mark["note"]) for mark in root["marks"]] == [("refusal", "'payment' did not answer in time.")]
 
 

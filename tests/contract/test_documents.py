@@ -126,4 +126,4 @@ def test_an_unknown_profile_is_404(node):
 
 
 def test_hidden_fields_are_in_no_document(node, document):
-    assert not re.search(r'"(cancelAttempt|voided|progress)"', json.dumps(document))
+    assert not re.search(r'"(cancelAttempt|progress)"', json.dumps(document))

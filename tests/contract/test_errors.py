@@ -214,7 +214,7 @@ def test_a_stopped_context_refuses_its_own_commands_with_503(make_node):
 def test_a_partner_that_times_out_is_504_and_nothing_remains(make_node):
     slow = make_node({"payment.slow.minMs": 600, "payment.slow.maxMs": 600, "payment.bulkhead.callTimeoutMs": 200})
     is_problem(slow.post("/orders", json=order_body()), 504, "/orders")
-    # The late success of the timed-out step is undone as well.
+    # The late success of the timed-out step is dropped as well.
     wait_until(lambda: nothing_remains(slow), 10, "nothing of the order")
     slow.restart()  # a graceful stop completes the work in flight
     wait_until(lambda: nothing_remains(slow), 10, "nothing of the order after a restart")

@@ -76,7 +76,7 @@ def test_an_event_carries_the_aggregates_fields_and_no_hidden_ones(told):
     ordered = next(e for e in all_events(told) if e["eventType"] == "Ordered")
     assert ordered["phoneNumber"] == "01011111111" and ordered["productName"] == "coffee" and ordered["qty"] == 2 and ordered["amt"] == 1000
     assert ordered["status"] == "Ordered" and ordered["context"] == "order"
-    assert not any(name in e for e in all_events(told) for name in ("voided", "cancelAttempt", "progress"))
+    assert not any(name in e for e in all_events(told) for name in ("cancelAttempt", "progress"))
 
 
 def test_filters(told):

@@ -114,12 +114,12 @@ def test_a_time_outside_the_journal_is_refused_with_the_range(data, tmp_path):
 def test_a_dry_run_says_what_a_restore_does_and_writes_nothing(data, tmp_path):
     to = tmp_path / "to"
     before = sorted(p.name for p in data.iterdir())
-    planned = crema("restore", data, "--data", to, "--to", "100", "--dry-run")
+    planned = crema("restore", data, "--data", to, "--to", "1", "--dry-run")  # the first order, whose chain is restored whole
     assert planned.returncode == 0, planned.stderr
-    assert planned.stdout.startswith("would restore ") and "the last event kept is 100" in planned.stdout
+    assert planned.stdout.startswith("would restore ") and "the last event kept is 3," in planned.stdout
     assert not to.exists()
     assert sorted(p.name for p in data.iterdir()) == before
-    done = crema("restore", data, "--data", to, "--to", "100")
+    done = crema("restore", data, "--data", to, "--to", "1")
     assert done.returncode == 0, done.stderr
     assert done.stdout.split(": ", 1)[1] == planned.stdout.removeprefix("would restore ")
     assert crema("verify", "--data", to).returncode == 0

@@ -1,5 +1,5 @@
 """Responses stay true, and report nothing that did not happen. Covers replayed dead letters, rejections based on state that is not yet
-durable, and failing undos, using the real binary with injected faults."""
+durable, and pending steps, using the real binary with injected faults."""
 
 import concurrent.futures
 import time
@@ -8,6 +8,8 @@ import jsonschema
 import requests
 
 from crema import all_events, nothing_under_way, order_body, run, total, wait_until
+from pending_order import ORDER, STOCK, holds, pending_order, stock
+from pending_order import SETTINGS as PATIENT
 
 TOKEN = {"Authorization": "Bearer drill", "Content-Type": "application/json"}
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill"}
@@ -87,48 +89,44 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
     assert node.get("/foodCatalogs/1").json()["stock"] == 1
 
 
-def node_with_failing_undo(make_node, shards=1):
-    """An order ends while its payment is in flight, and the payment's handler throws during the undo. Returns the node and that fault."""
-    node = make_node({**SETTINGS, "runtime.undoRetryMaxMs": "500", "payment.bulkhead.callTimeoutMs": "8000", "runtime.askTimeoutMs": "8000",
-                      "runtime.requestTimeoutMs": "9000", "cluster.shards": shards})
-    slow = add(node, target="payment", kind="slow", delayMinMs=2000, delayMaxMs=2000, count=1)
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        order = pool.submit(requests.post, node.base + "/orders", json=order_body(), timeout=20)
-        wait_until(lambda: node.get(slow, headers=TOKEN).json()["fired"] == 1, what="a payment on its way")
-        throws = add(node, target="payment", kind="throw")
-        assert node.post("/actuator/contexts/order/stop", headers=TOKEN).status_code == 200
-    assert order.result().status_code == 500 and "are being undone" in order.result().json()["detail"]
-    return node, throws
+def counted(node, metric):
+    return next(float(line.split()[-1]) for line in node.get("/actuator/prometheus").text.splitlines() if line.startswith(metric + " "))
 
 
-def test_a_node_is_ready_while_only_one_of_its_shards_has_a_failing_undo(make_node):
-    node, _ = node_with_failing_undo(make_node, shards=2)
-    wait_until(lambda: node.get("/actuator/health").json()["status"] == "DOWN", 30, "a failing undo")
-    wait_until(node.is_ready, what="readiness")
+def test_a_pending_step_is_not_seen_and_a_command_that_waits_for_it_is_shown(make_node):
+    node = make_node(PATIENT, system="breakfast")
+    with pending_order(node) as order:
+        assert stock(node) == STOCK and all_events(node, type="StockChanged") == []
+        restocked = order.meanwhile(node.patch, "/foodCatalogs/1", json={"stock": 50})
+        hold = wait_until(lambda: next((h for h in holds(node) if h["waiting"]), None), what="a command that waits")
+        jsonschema.validate(hold, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/hold"})
+        assert (hold["aggregate"], hold["root"], hold["state"], hold["waiting"]) == ("foodCatalog/1", "order/1", "chain in progress", 1)
+        assert "foodCatalog/1 held by order/1; 1 message waits" in run("holds", "--url", node.base, "--token", "drill").stdout
+        actor, = node.get("/actuator/actors?aggregate=foodCatalog/1", headers=TOKEN).json()["actors"]
+        assert (actor["state"], actor["heldBy"]) == ("waiting", "order/1")
+    assert order.answer.result().status_code == 201 and restocked.result().status_code == 200
+    assert [e["stock"] for e in all_events(node, context="foodCatalog")] == [STOCK, STOCK - ORDER["qty"], 50]
+    assert holds(node) == [] and counted(node, 'crema_conflicts_total{context="foodCatalog"}') == 1
+    assert '"kind":"conflict"' in node.get("/foodCatalogs/1/trace").text
 
 
-def test_an_undo_that_fails_is_shown_and_holds_readiness(make_node):
-    node, throws = node_with_failing_undo(make_node)
+def test_steps_that_overlap_pass_a_pending_one_and_a_refusal_waits_for_its_verdict(make_node):
+    node = make_node(PATIENT, system="breakfast")
+    with pending_order(node) as order:
+        assert node.post("/orders", json=ORDER).status_code == 201
+        assert stock(node) == STOCK - ORDER["qty"]
+        too_many = order.meanwhile(node.post, "/orders", json=ORDER)
+        wait_until(lambda: [h.get("oldestWaiter") for h in holds(node)] == ["order/3"], what="an order that waits")
+    assert order.answer.result().status_code == 201 and too_many.result().status_code == 409
+    assert [e["stock"] for e in all_events(node, type="StockChanged")] == [STOCK - ORDER["qty"], STOCK - 2 * ORDER["qty"]]
 
-    def undos():
-        contexts = node.get("/actuator/supervisors").json()["children"]
-        return next(c.get("undos", []) for c in contexts if c["name"] == "payment")
 
-    wait_until(lambda: undos() and undos()[0]["tries"] >= 7, what="an undo tried often")
-    shown = undos()[0]
-    assert shown["aggregate"] == "payment/1" and shown["undo"] == "void_payment" and "threw" in shown["lastError"]
-    hold = node.get("/actuator/holds").json()["holds"][0]
-    assert hold["aggregate"] == "payment/1" and hold["asker"] == "order/1" and hold["undo"] == "void_payment"
-    assert hold["state"] == "failing" and "threw" in hold["lastError"] and hold["since"] == shown["since"]
-    assert "payment/1 for order/1, undone by void_payment" in run("holds", "--url", node.base).stdout
-    assert not node.is_ready()
-    health = node.get("/actuator/health")
-    assert health.status_code == 503 and health.json()["components"]["undos"] == {"status": "DOWN", "failing": 1}
-    assert "! undo of payment/1 (void_payment) failed" in run("supervisors", "--url", node.base).stdout
-    assert "its undo (void_payment) failed" in node.get("/payments/1/trace").text
-    assert "crema_undos_failing 1" in node.get("/actuator/prometheus").text
-    assert letters(node) == []
-    assert node.delete(throws, headers=TOKEN).status_code == 204
-    wait_until(node.is_ready, what="readiness")
-    wait_until(lambda: total(node, "payments") == 0, what="the payment taken back")
-    wait_until(lambda: undos() == [] and node.get("/actuator/holds").json()["holds"] == [], what="no undo and no hold")
+def test_a_chain_whose_root_is_stopped_leaves_nothing(make_node):
+    node = make_node(PATIENT, system="breakfast")
+    with pending_order(node) as order:
+        before = all_events(node)
+        node.context("order").stop()
+        assert order.answer.result().status_code == 503 and order.answer.result().json()["outcome"] == "not-done"
+        assert holds(node) == [] and counted(node, "crema_steps_dropped_total") == 1
+    node.restart()  # a graceful stop completes the work in flight
+    assert all_events(node) == before and stock(node) == STOCK and letters(node) == []

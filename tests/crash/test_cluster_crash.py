@@ -19,9 +19,9 @@ TOKEN = "crash"
 class AsOneNode:
     """Adapts a cluster to kill_9_at_random_moments. Requests go to one of its nodes, and a crash may kill any node."""
 
-    def __init__(self, cluster, rng):
+    def __init__(self, cluster, rng, door="n1"):
         self.cluster, self.rng, self.system = cluster, rng, cluster.system
-        self.door = cluster.nodes["n1"]
+        self.door = cluster.nodes[door]
         self.dead = None
 
     @property

@@ -1,4 +1,4 @@
-"""Orders that take stock in several shards, on three nodes that are killed: each ends whole or undone."""
+"""Orders that take stock in several shards, on three nodes that are killed: each commits whole or leaves nothing."""
 
 from cluster import Cluster
 from crema import all_rows, nothing_under_way, run, wait_until_equal

@@ -59,7 +59,7 @@ def test_pay_stopped(make_node):
 
 
 def test_pay_too_slow(make_node):
-    """A payment that completes after the timeout is undone, and no notification is sent."""
+    """A payment that completes after the timeout is dropped, and no notification is sent."""
     node = make_node({"pay.slow.minMs": 300, "pay.slow.maxMs": 300, "pay.bulkhead.callTimeoutMs": 50})
     assert [node.post("/books", json=BOOKING).status_code for _ in range(3)] == [504] * 3
     node.stop()

@@ -9,6 +9,8 @@ from cluster import back_up, place_with_key
 from crema import order_body, place, run, set_status, total, wait_until
 from erasure import forget
 from microservices import Microservices
+from pending_order import SETTINGS as PATIENT
+from pending_order import STOCK, holds, pending_order, stock
 
 
 @pytest.fixture
@@ -75,7 +77,7 @@ def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
     assert total(system.nodes["drink"], "payments") == 6
 
 
-def test_each_payment_is_confirmed_or_undone_when_order_dies_in_its_chains(make_system):
+def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_chains(make_system):
     system = make_system().start()
     accepted, over = [], threading.Event()
 
@@ -99,6 +101,26 @@ def test_each_payment_is_confirmed_or_undone_when_order_dies_in_its_chains(make_
         client.join()
     wait_until(lambda: is_settled(system.gateway), 30, "the books")
     assert all(system.gateway.get(order).status_code == 200 for order in accepted)
+
+
+def test_the_loss_of_a_process_with_a_root_holds_its_partners_until_it_is_back(make_system):
+    system = make_system(system="breakfast", settings=PATIENT).start()
+    door, catalog = system.gateway, system.nodes["foodCatalog"]
+    shard_of = {m["name"]: m["shards"][0] for m in system.status(door)["microservices"]}
+    with pending_order(door, shard_of["pay"], order_at=system.nodes["order"]):
+        kill(system, "order")
+    catalog.kill9()
+    catalog.start()
+
+    def held_stock():
+        return [(h["root"], h["rootShard"], h["state"]) for h in holds(door) if h["aggregate"] == "foodCatalog/1"]
+
+    wait_until(lambda: held_stock() == [("order/1", shard_of["order"], "waiting for another shard")], 30, "the recovered step")
+    assert stock(door) == STOCK
+    revive(system, "order")
+    wait_until(lambda: holds(door) == [], 30, "the verdicts")
+    assert (total(door, "orders"), total(door, "pays"), stock(door)) == (0, 0, STOCK)
+    assert door.patch("/foodCatalogs/1", json={"stock": 50}).status_code == 200
 
 
 def test_a_microservice_with_replicas_is_restarted_and_no_request_fails(make_system):

@@ -46,8 +46,13 @@ void read_message(std::string_view bytes) {
   });
 }
 
-void read_hold(std::string_view bytes) {
-  twice(bytes, [](std::string_view b) { return storage::encode_hold(storage::decode_hold(b, types()), types()); });
+void read_foreign(std::string_view bytes) {
+  twice(bytes, [](std::string_view b) {
+    wire::reader in(b);
+    wire::writer out;
+    storage::put_foreign_record(out, *storage::read_foreign_record(in, types()), types());
+    return out.str();
+  });
 }
 
 void read_dead_letter(std::string_view bytes) {
@@ -88,8 +93,8 @@ void read_entries(std::string_view bytes) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
-  constexpr void (*decoders[])(std::string_view) = {read_body,        read_message, read_hold,  read_dead_letter, read_row,
-                                                    read_idempotency, read_keys,    read_block, read_entries,     read_nested_row};
+  constexpr void (*decoders[])(std::string_view) = {read_body,        read_message, read_foreign, read_dead_letter, read_row,
+                                                    read_idempotency, read_keys,    read_block,   read_entries,     read_nested_row};
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
   try {
     decoders[data[0] % std::size(decoders)](bytes);

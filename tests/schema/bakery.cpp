@@ -30,9 +30,7 @@ struct placed : event<"Placed", recipe> {};
 
 struct payment : state<"payment", recipe> {};
 struct pay : command<"pay", recipe> {};
-struct refund : command<"refund"> {};
 struct paid : event<"Paid", recipe> {};
-struct refunded : event<"Refunded"> {};
 
 struct loaf : state<"loaf", recipe> {};
 struct bake : command<"bake", recipe> {};
@@ -42,13 +40,11 @@ struct baked : event<"Baked", recipe> {};
 struct page : row<"page", recipe> {};
 
 result<outcome> decide(const order&, const place& c, const given& g) {
-  if (!g.reply<paid>()) return ask<pay>(recipe{}).undone_by<refund>();
+  if (!g.reply<paid>()) return ask<pay>(recipe{});
   return record_event(compose<placed>(c));
 }
 
 result<outcome> decide(const payment&, const pay&, const given&) { return record_event(compose<paid>(recipe{0, is_new ? "none" : ""})); }
-result<outcome> decide(const payment&, const refund&, const given&) { return record_event(refunded{}); }
-void evolve(payment&, const refunded&) {}
 
 result<outcome> decide(const loaf&, const bake& c, const given&) {
   if (!is_new) return record_event(compose<baked>(recipe{10, {}}));
@@ -61,7 +57,7 @@ void evolve(loaf&, const preheated&) {}
 system_declaration bakery() {
   system_builder s("bakery");
   s.context<order>("order", "order", "orders").handles<place>().records<placed>().asks<pay>().on_create<place>();
-  s.context<payment>("payment", "payment", "payments").handles<pay, refund>().records<paid, refunded>();
+  s.context<payment>("payment", "payment", "payments").handles<pay>().records<paid>();
   auto oven = s.context<loaf>("oven", "loaf", "loaves");
   oven.handles<bake>().records<baked>();
   if (is_new) oven.records<preheated>();

@@ -65,11 +65,10 @@ std::string refs(const std::vector<storage::outbox_ref>& all) {
 void tell_journal(std::ostream& out, const final_state& end) {
   for (const auto& r : end.journal) {
     out << r.at.ms % 100000000 << ' ' << r.sequence << ' ' << end.system.contexts[r.subject.context].name << '/' << r.subject.id << " v"
-        << r.version << " request " << asked::number_of(r.trace.trace_id) << (r.compensating ? " compensating" : "")
-        << (r.held ? " held" : "");
-    for (const auto& e : r.events) out << ' ' << e.type().name;
+        << r.version << " request " << asked::number_of(r.trace.trace_id) << (r.is_asked() ? " asked" : "") << (r.intent ? " intent" : "");
+    for (const auto& e : r.decided_events()) out << ' ' << e.type().name;
+    if (r.root) out << "; root " << r.root->sequence;
     if (!r.consumed.empty()) out << "; consumes" << refs(r.consumed);
-    if (!r.confirmed.empty()) out << "; confirms" << refs(r.confirmed);
     if (!r.messages.empty()) out << "; sends";
     for (const auto& m : r.messages) out << ' ' << m.payload.type().name << '>' << end.system.contexts[m.to.context].name << '/' << m.to.id;
     if (r.dead_lettered) out << "; gives up " << r.dead_lettered->message.payload.type().name;

@@ -187,7 +187,7 @@ TEST_CASE("checks: a notification that was not delivered, differs, or is in no r
   m.letters[0].text = "something else";
   CHECK(says(m.look(check_delivered_notifications), "was delivered as"));
   m.letters = {{"cafeteria-00c0ffee-1-1", "010", "Your Order is Ordered", {}},
-               {"cafeteria-00c0ffee-9-1", "010", "What a crash has undone", {}}};
+               {"cafeteria-00c0ffee-9-1", "010", "What a crash has lost", {}}};
   CHECK(says(m.look(check_delivered_notifications), "is not in the journal"));
 }
 

@@ -31,16 +31,12 @@ struct thank : command<"thank", peer, serial> {};
 
 using usage = facts<peer, serial, leg>;  // the peer is the caller
 struct charged : event<"Charged", usage> {};
-struct refunded : event<"Refunded", usage> {};
 struct line : state<"line", usage> {};
 struct charge : command<"charge", usage> {};
-struct refund : command<"refund", usage> {};
 
 struct connected : event<"Connected", usage> {};
-struct disconnected : event<"Disconnected", usage> {};
 struct exchange : state<"exchange", usage> {};
 struct connect : command<"connect", usage> {};
-struct disconnect : command<"disconnect", usage> {};
 
 /// What a view has seen of the call whose serial is the row's number. `early`: events that came before their causes.
 struct tally {
@@ -55,10 +51,7 @@ struct progress : row<"progress", tally> {};
 inline constexpr std::int64_t legs = 2;
 
 inline result<outcome> decide(const person&, const call& c, const given& g) {
-  const auto on = [&](std::int64_t number) {
-    const auto use = compose<charge>(c, peer{g.number()}, leg{number});
-    return ask(use).undone_by<refund>(use);
-  };
+  const auto on = [&](std::int64_t number) { return ask<charge>(c, peer{g.number()}, leg{number}); };
   if (g.replies.empty()) return ask_all(on(0), on(1));
   return record_event<called>(c, peer{c.peer != 0 ? c.peer : g.number()});
 }
@@ -66,13 +59,11 @@ inline result<outcome> decide(const person&, const hear& c, const given&) { retu
 inline result<outcome> decide(const person&, const thank& c, const given&) { return record_event<thanked>(c); }
 
 inline result<outcome> decide(const line&, const charge& c, const given& g) {
-  if (g.replies.empty()) return ask<connect>(c).undone_by<disconnect>(c);
+  if (g.replies.empty()) return ask<connect>(c);
   if (c.leg == 1 && c.serial % 7 == 0) return rejection::conflict("The line is busy.");
   return record_event<charged>(c);
 }
-inline result<outcome> decide(const line&, const refund& c, const given&) { return record_event<refunded>(c); }
 inline result<outcome> decide(const exchange&, const connect& c, const given&) { return record_event<connected>(c); }
-inline result<outcome> decide(const exchange&, const disconnect& c, const given&) { return record_event<disconnected>(c); }
 
 inline void apply(rows<progress>& all, const called& e, const event_meta&) {
   all.upsert(e.serial, [](progress& p) { ++p.calls; });
@@ -101,21 +92,20 @@ inline system_declaration people_who_call() {
       .asks<charge>()
       .on_create<call>()
       .on_patch<call>();
-  s.context<line>("line", "line", "lines")
-      .handles<charge, refund>()
-      .records<charged, refunded>()
-      .asks<connect>()
-      .keyed_by<charge, refund>([](const auto& c) { return std::to_string(c.serial % 11 * legs + c.leg); });
+  // With fewer lines, most calls would wait until the faults have ended.
+  const auto line_of = [](const auto& c) { return std::to_string(c.serial % 61 * legs + c.leg); };
+  const auto exchange_of = [](const auto& c) { return std::to_string(c.serial % 5); };
+  s.context<line>("line", "line", "lines").handles<charge>().records<charged>().asks<connect>().keyed_by<charge>(line_of);
   s.context<exchange>("exchange", "exchange", "exchanges")
-      .handles<connect, disconnect>()
-      .records<connected, disconnected>()
-      .keyed_by<connect, disconnect>([](const auto& c) { return std::to_string(c.serial % 5); });
+      .handles<connect>()
+      .records<connected>()
+      .overlaps<connect>()
+      .keyed_by<connect>(exchange_of);
   s.whenever<called>().tell<hear>(from_me<hear>()).at(&peer::peer);
   s.whenever<heard>().tell<thank>(from_me<thank>()).at(&peer::peer);
-  s.whenever<refunded>().tell<disconnect>([](const refunded& e, const event_meta&) { return compose<disconnect>(e); });
   s.book("charges", "Each call is charged to two lines.")
       .left("calls", adds<called>([](const called&) { return legs; }))
-      .right("lines", numbered_by(&peer::peer), adds<charged>, subtracts<refunded>);
+      .right("lines", numbered_by(&peer::peer), adds<charged>);
   s.view<progress>("person", "progress", "progresses").projects<called, heard, thanked, charged>();
   return std::move(s).build();
 }

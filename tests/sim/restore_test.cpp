@@ -191,7 +191,7 @@ actors::runtime_settings settings_for(const workload& s) {
   settings.faults_enabled = true;
   settings.poison_attempts = 1;
   settings.restart_intensity = 1000;
-  settings.backoff_max = settings.undo_retry_max = settings.notify_retry_max = milliseconds(200);
+  settings.backoff_max = settings.notify_retry_max = milliseconds(200);
   for (const auto& setting : s.declare().settings) settings.system[setting.name] = setting.default_value;
   return settings;
 }

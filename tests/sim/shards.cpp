@@ -13,6 +13,7 @@
 #include "actors/runtime/journal_message.hpp"
 #include "actors/supervision/services.hpp"
 #include "storage/backup/restore/restore.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
@@ -85,17 +86,19 @@ void forget_arrivals(storage::store& disk, shard_id shards) {
   t->commit();
 }
 
-void forget_marks(storage::store& disk, shard_id shards) {
+void lose_verdicts(storage::store& disk) {
+  const auto types = people_who_call().catalog();
+  const auto open = storage::read_open_records(*disk.read(), types);
   const auto t = disk.write();
-  for (shard_id from = 0; from < shards; ++from) t->erase(storage::table::meta, storage::ask_mark_key(from));
+  for (const auto& r : open)
+    if (r->verdict) t->erase(storage::table::outbox, storage::outbox_key(r->open_ref(), types));
   t->commit();
 }
 
-void undo_old_holds(actors::services& partner) {
+void abort_old_chains(actors::services& partner) {
   constexpr std::int64_t patience_ms = 100;
-  auto& holds = partner.dispatcher.remote_holds();
-  for (const auto& old : holds.held_before(partner.time.steady_ms() - patience_ms))
-    if (holds.take(old.where.id.sequence, old.step->asker->shard)) partner.dispatcher.undo(old.where, *old.step);
+  for (const auto& c : partner.transactions.joined_chains())
+    if (partner.time.steady_ms() - c->since_ms > patience_ms) partner.transactions.carry_out(c->id, std::nullopt);
 }
 
 actors::message_batch without_causes(actors::message_batch b, const type_catalog& types) {
@@ -183,7 +186,7 @@ class unreplicated_shards final : public shard_site {
   void take_step() override {
     auto& m = machines_[random_.below(shards_)];
     if (is_troubled_ && random_.one_in(600)) crash(m);
-    if (broken_ == shards_canary::undo_on_timeout) undo_old_holds(m.node->shared());
+    if (broken_ == shards_canary::abort_on_timeout) abort_old_chains(m.node->shared());
     if ((!random_.one_in(10) && run_random_actor(*m.node, random_)) || commit(m)) return;
     ++now_;
     for (auto& each : machines_) each.node->pass_time(milliseconds(1));
@@ -219,9 +222,10 @@ class unreplicated_shards final : public shard_site {
     std::shared_ptr<canary_disk> sick;  // null if the disk is healthy
     std::unique_ptr<testing::virtual_node> node;
     std::vector<actors::message_batch> asks;  // some come once more after a crash
+    std::uint64_t incarnation = 0;            // of its ask server, as it was last heard; only for a canary
   };
 
-  // The canary loses a commit that has nothing but steps for other shards, after their replies have left.
+  // The canary loses a commit that has nothing but intents, after their replies have left.
   bool commit(machine& m) {
     if (broken_ != shards_canary::reply_before_commit || !is_troubled_ || !random_.one_in(10)) return m.node->commit();
     const auto durable = m.node->shared().journal.durable();
@@ -229,7 +233,7 @@ class unreplicated_shards final : public shard_site {
     if (!m.node->commit()) return false;
     auto records = read_journal(*m.disk, m.node->system());
     std::erase_if(records, [&](const auto& r) { return r.sequence < durable; });
-    if (records.empty() || !std::ranges::all_of(records, [](const auto& r) { return r.held && r.held->asker; })) return true;
+    if (records.empty() || !std::ranges::all_of(records, [](const auto& r) { return static_cast<bool>(r.intent); })) return true;
     m.node->run_actors();
     m.node->crash_and_replace_store(m.disk = std::move(before));
     return true;
@@ -237,7 +241,7 @@ class unreplicated_shards final : public shard_site {
   void crash(machine& m) {
     ++out_.kills;
     m.node->stop();
-    if (broken_ == shards_canary::forget_marks) forget_marks(*m.disk, shards_);
+    if (broken_ == shards_canary::lose_verdicts) lose_verdicts(*m.disk);
     if (m.sick) m.sick->crash();
     if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*m.disk, shards_);
     m.node->start();
@@ -255,7 +259,18 @@ class unreplicated_shards final : public shard_site {
     under_way_.emplace(now_ + delay(), arrive);
     ++out_.doubled;
   }
+  void readdress_asks(actors::message_batch& b) {
+    if (b.context != actors::ask_message::to_server && b.context != actors::ask_message::to_client) return;
+    auto m = actors::ask_message::decode(b.messages);
+    for (auto& item : m.items)
+      if (b.context == actors::ask_message::to_client)
+        machines_[b.from].incarnation = item.server;
+      else
+        item.server = machines_[b.to].incarnation;
+    b.messages = m.encode();
+  }
   void carry_batch(actors::message_batch b) {
+    if (broken_ == shards_canary::accept_old_asks) readdress_asks(b);
     if (broken_ == shards_canary::project_without_causes) b = without_causes(std::move(b), machines_[0].node->system().catalog());
     if (b.context == actors::ask_message::to_server &&
         actors::ask_message::decode(b.messages).items.front().is == actors::ask_message::kind::ask)
@@ -363,6 +378,7 @@ class replicated_shards final : public shard_site {
       };
       if (broken_ == shards_canary::send_before_durable) state = std::make_shared<store_ahead_of_majority>(*state, propose);
       if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*state, shards_);
+      if (broken_ == shards_canary::lose_verdicts) lose_verdicts(*state);
       return start(std::move(state), std::move(parts), settings);
     };
   }
@@ -485,7 +501,6 @@ class world {
         }
     }
     verify_shards(leaders, out_.found);
-    check_asks_once(journal, out_.found);
     check_chains(journal, leaders.front()->node());
     compare(calls, hears, "heard");
     compare(hears, thanks, "thanked for");
@@ -500,17 +515,15 @@ class world {
     };
     std::map<std::int64_t, steps> by_serial;
     for (const auto& r : journal) {
-      out_.crossing += r.held && r.held->asker ? 1 : 0;
-      out_.undone += r.compensating ? r.events.size() : 0;
+      out_.crossing += r.intent ? 1 : 0;
+      out_.dropped += r.events.empty() && r.subject.id != 0 && !r.consumed.empty() && r.consumed.front().is_open_record() ? 1 : 0;
       for (const auto& e : r.events) {
-        const auto add = [&](const auto* of, std::int64_t steps::*to, int amount) {
-          if (of != nullptr) by_serial[of->serial].*to += amount;
+        const auto add = [&](const auto* of, std::int64_t steps::*to) {
+          if (of != nullptr) ++(by_serial[of->serial].*to);
         };
-        add(e.as<called>(), &steps::calls, 1);
-        add(e.as<charged>(), &steps::charges, 1);
-        add(e.as<refunded>(), &steps::charges, -1);
-        add(e.as<connected>(), &steps::connections, 1);
-        add(e.as<disconnected>(), &steps::connections, -1);
+        add(e.as<called>(), &steps::calls);
+        add(e.as<charged>(), &steps::charges);
+        add(e.as<connected>(), &steps::connections);
       }
     }
     for (const auto& [number, s] : by_serial) {

@@ -8,7 +8,7 @@ namespace crema::sim::shards_test {
 namespace {
 
 // The canaries must be found within the seeds that run without them.
-constexpr std::uint64_t seeds_of_one_node = 200, seeds_of_three_nodes = 10;
+constexpr std::uint64_t seeds_of_one_node = 200, seeds_of_three_nodes = 16;
 
 shard_id shards_of(std::uint64_t seed) { return static_cast<shard_id>(2 + seed % 3); }
 
@@ -43,7 +43,7 @@ bool is_found(shards_canary broken, std::size_t nodes, std::string_view violatio
 
 TEST_CASE("shards: given nodes that are killed and links that lose, double and delay, then each chain and message is in effect once") {
   const auto all = run_seeds(seeds_of_one_node, 1);
-  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, all.crossing, all.undone, 4 * all.restored}) > seeds_of_one_node);
+  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, all.crossing, all.dropped, 4 * all.restored}) > seeds_of_one_node);
 }
 
 TEST_CASE("shards: given replicas that move among three nodes that fail in every way, then nothing is lost and no read is stale") {
@@ -66,7 +66,7 @@ TEST_CASE("shards: a node that forgets received messages is detected") {
 
 TEST_CASE("shards: messages that are sent before their record is durable are detected") {
   CHECK(is_found(shards_canary::send_before_durable, 1, " times, which was "));
-  CHECK(is_found(shards_canary::send_before_durable, 3, "is half done"));
+  CHECK(is_found(shards_canary::send_before_durable, 3, "was answered, and is gone"));
 }
 
 TEST_CASE("shards: a backup that is inconsistent across shards is detected") {
@@ -74,14 +74,18 @@ TEST_CASE("shards: a backup that is inconsistent across shards is detected") {
   CHECK(is_found(shards_canary::back_up_without_cut, 3, "does not balance"));
 }
 
-TEST_CASE("shards: a partner that undoes a step on a timeout is detected") {
-  CHECK(is_found(shards_canary::undo_on_timeout, 1, "is half done"));
+TEST_CASE("shards: a verdict that is lost in a failover is detected") {
+  CHECK(is_found(shards_canary::lose_verdicts, GENERATE(1U, 3U), "is half done"));
+}
+
+TEST_CASE("shards: a partner that drops an intent on a timeout is detected") {
+  CHECK(is_found(shards_canary::abort_on_timeout, 1, "is half done"));
 }
 
 TEST_CASE("shards: a reply before its commit is detected") { CHECK(is_found(shards_canary::reply_before_commit, 1, "is half done")); }
 
-TEST_CASE("shards: a late ask that is accepted after its mark is detected") {
-  CHECK(is_found(shards_canary::forget_marks, 1, "was carried out twice"));
+TEST_CASE("shards: an ask that a restarted partner carries out again is detected") {
+  CHECK(is_found(shards_canary::accept_old_asks, 1, "is half done"));
 }
 
 TEST_CASE("shards: an effect that is projected before its cause is detected") {

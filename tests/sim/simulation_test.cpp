@@ -90,7 +90,7 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
       CHECK(told.str().find("crema-sim --system " + std::string(s.system) + " --replay ") != std::string::npos);
       CHECK(told.str().find("--canary " + name) != std::string::npos);
     }
-  CHECK(broken == 6 * 5 + 2 + 2);  // the cafeteria and the hotel have keyed aggregates
+  CHECK(broken == 6 * 5 + 2 + 2 + 1);  // the cafeteria and the hotel have keyed aggregates, and breakfast has a shared partner
 }
 
 TEST_CASE("simulation: given a state row that differs from its journal, then the fold and verify detect it") {

@@ -145,8 +145,8 @@ inline constexpr std::uint64_t the_history = 0x0123456789abcdef;
 /// Writes records as entities do, with one transaction per flush.
 class hand {
  public:
-  explicit hand(store& s) : store_(s) {
-    prepare(s, the_system(), partitions, the_history);
+  explicit hand(store& s, shard_position place = {}) : store_(s), place_(place) {
+    prepare(s, the_system(), partitions, the_history, place);
     log_.emplace(s, the_system());
   }
 
@@ -165,6 +165,7 @@ class hand {
     const auto& context = the_system().contexts[r.subject.context];
     if (!a.state && context.state != nullptr) a.state = value(*context.state, context.state->make());
     if (r.at.ms == 0) r.at.ms = 1000 * static_cast<std::int64_t>(next_);
+    if (place_.shards > 1) r.partition = partition_of(r.subject, partitions, place_.shards);
     commit_item item;
     const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived};
     r.version = a.version + r.events.size();
@@ -189,9 +190,6 @@ class hand {
       m.ref.id = {r.sequence, ++index};
       if (m.causation == 0) m.causation = r.sequence;
     }
-    if (r.held)
-      for (auto& m : r.held->messages)
-        if (m.causation == 0) m.causation = r.sequence;
     item.record = std::make_shared<journal_record>(std::move(r));
     queue_.push_back(std::move(item));
     return queue_.back().record;
@@ -211,9 +209,30 @@ class hand {
     return written;
   }
 
+  /// Writes a root and the steps of its partners in this shard, in one transaction. Returns the root.
+  std::shared_ptr<const journal_record> write_chain(journal_record root, std::vector<journal_record> partners) {
+    auto sequence = next_ + root.width();
+    for (auto& r : partners) {
+      r.root = record_ref{place_.shard, next_};
+      r.correlation = root.correlation;
+      if (!r.is_asked()) r.asker_span = 1;
+      root.partners.push_back({place_.shard, std::exchange(sequence, sequence + r.width())});
+    }
+    auto written = add(std::move(root));
+    for (auto& r : partners) add(std::move(r));
+    flush();
+    return written;
+  }
+
+  /// Lets the next record have this sequence, as one of several shards may.
+  hand& at(std::uint64_t sequence) {
+    next_ = sequence;
+    return *this;
+  }
+
   /// Brings the views up to the end of the journal, as the projector does, `each` records at a time.
   void project(std::size_t each = 1000) {
-    projection views(views_of(the_system(), desk), store_, types_);
+    projection views(views_of(the_system(), desk), store_);
     for (bool more = true; more;) {
       std::vector<std::shared_ptr<const journal_record>> next;
       {
@@ -241,6 +260,7 @@ class hand {
     bool archived = false;
   };
   store& store_;
+  const shard_position place_;
   type_catalog types_ = the_system().catalog();
   std::optional<journal_writer> log_;
   std::map<std::pair<std::uint16_t, std::uint64_t>, aggregate> aggregates_;
@@ -263,12 +283,23 @@ inline stored_message message_to(std::uint64_t id, std::int64_t qty, std::int64_
   return m;
 }
 
-inline hold hold_of(std::uint64_t id, std::vector<stored_message> messages = {}) {
-  hold h;
-  h.subject = h.correlation = {cups, id, {}};
-  h.undo = value::of(fill_cup{-1});
-  h.messages = std::move(messages);
-  return h;
+/// The cup's pending step in a chain of cup 2.
+inline journal_record intent_of(std::uint64_t id, std::vector<value> events, chain_id chain = {0, 1, 1}) {
+  auto r = hand::step(cups, id, {});
+  r.correlation = {cups, 2, {}};
+  r.asker_span = 1;
+  r.intent = intent{chain, r.correlation, {chain.shard, chain.epoch}, {}, std::move(events), {}};
+  return r;
+}
+
+/// The record that ends an intent: the step itself if `root` has committed its chain, else one without events.
+inline journal_record ending(const journal_record& pending, std::optional<record_ref> root) {
+  auto r = hand::step(pending.subject.context, pending.subject.id, root ? pending.intent->events : std::vector<value>());
+  r.correlation = pending.correlation;
+  r.consumed = {pending.open_ref()};
+  r.root = root;
+  if (root) r.asker_span = pending.asker_span;
+  return r;
 }
 
 inline idempotency_key key_of(std::uint8_t n) {

@@ -22,9 +22,14 @@ struct price {
   std::int64_t price = 0;
   static field_list fields() { return {field<&price::price>("price").mandatory()}; }
 };
+struct removed {
+  bool removed = false;
+  static field_list fields() { return {field<&removed::removed>("removed").hide()}; }
+};
 
-struct product : state<"product", name, price, voided> {};
-struct product_changed : event<"ProductChanged", name, price, voided> {};
+struct product : state<"product", name, price, removed> {};
+inline bool archived(const product& s) { return s.removed; }
+struct product_changed : event<"ProductChanged", name, price, removed> {};
 struct add_product : command<"add_product", name, price> {};
 struct change_price : command<"change_price", price> {};
 struct rename_product : command<"rename_product", name> {};
@@ -47,7 +52,7 @@ inline result<outcome> decide(const product& s, const rename_product& c, const g
 }
 
 inline result<outcome> decide(const product& s, const remove_product&, const given&) {
-  return record_event<product_changed>(s, voided{true});
+  return record_event<product_changed>(s, removed{true});
 }
 
 inline result<outcome> decide(const order&, const place_order& c, const given& g) {

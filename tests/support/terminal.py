@@ -1,7 +1,7 @@
 """Runs a page's `console` blocks as a reader would: in order, in one directory.
 
   - "$ " starts a command. The lines up to the next command are its expected output. The exit code must be 0.
-  - "…" matches any text within a line; a line with only "…" matches any lines. If no output is shown, none may be printed.
+  - "…" matches any text within a line; a line with only "…" matches any lines, or none. If no output is shown, none may be printed.
   - A read-only command is repeated until its output matches, because some effects are asynchronous. Other commands run once.
   - `PROGRAM serve` and `./run.sh` run in a separate terminal, and count as started when the node is ready. A command that ends with
     "&" is not waited for. `kill` completes when a node has exited: with code 0, except after -9.
@@ -42,8 +42,8 @@ def steps(console):
 
 
 def agrees(shown, said):
-    pattern = "\n".join(r"[\s\S]*" if line == "…" else ".*".join(map(re.escape, line.split("…"))) for line in shown.splitlines())
-    return re.fullmatch(pattern, said.strip()) is not None
+    pattern = "".join(r"(?:.*\n)*" if line == "…" else ".*".join(map(re.escape, line.split("…"))) + "\n" for line in shown.splitlines())
+    return re.fullmatch(pattern, said.strip() and said.strip() + "\n") is not None
 
 
 class Terminal:

@@ -41,10 +41,8 @@ struct left {
 
 using movement = facts<site, product, order_id>;
 struct taken : event<"Taken", movement, left> {};
-struct returned : event<"Returned", movement, left> {};
 struct stock : state<"stock", movement, left> {};
 struct take : command<"take", movement> {};
-struct put_back : command<"put_back", movement> {};
 
 struct placed : event<"Placed", site, basket> {};
 struct order : state<"order", site, basket> {};
@@ -71,14 +69,10 @@ inline result<outcome> decide(const stock& s, const take& c, const given&) {
   if (s.left < c.qty) return rejection::conflict("Not enough of " + c.sku + ".");
   return record_event<taken>(c, left{s.left - c.qty});
 }
-inline result<outcome> decide(const stock& s, const put_back& c, const given&) { return record_event<returned>(c, left{s.left + c.qty}); }
 
 inline result<outcome> decide(const order&, const place& c, const given& g) {
   if (!g.replies.empty()) return record_event<placed>(c);
-  return ask_each(c.lines, [&](const line& l) {
-    const auto wanted = compose<take>(l, order_id{g.number()});
-    return ask(wanted).undone_by<put_back>(wanted);
-  });
+  return ask_each(c.lines, [&](const line& l) { return ask<take>(l, order_id{g.number()}); });
 }
 
 inline void apply(rows<report>& all, const placed& e, const event_meta&) {
@@ -102,13 +96,13 @@ inline system_declaration declare() {
       .lives_with<place>(&site::site)
       .on_create<place>();
   s.context<stock>("stock", "stock", "stocks")
-      .handles<take, put_back>()
-      .records<taken, returned>()
-      .keyed_by<take, put_back>([](const auto& c) { return std::to_string(c.site) + "/" + c.sku; })
-      .lives_with<take, put_back>(&site::site);
+      .handles<take>()
+      .records<taken>()
+      .keyed_by<take>([](const auto& c) { return std::to_string(c.site) + "/" + c.sku; })
+      .lives_with<take>(&site::site);
   s.book("units", "An order has the stock of all its lines.")
       .left("orders", adds<placed>([](const placed& e) { return units_of(e); }))
-      .right("stocks", numbered_by(&order_id::order_id), adds<taken>(&product::qty), subtracts<returned>(&product::qty));
+      .right("stocks", numbered_by(&order_id::order_id), adds<taken>(&product::qty));
   s.view<report>("order", "report", "reports").projects<placed, taken>();  // without a placement
   return std::move(s).build();
 }

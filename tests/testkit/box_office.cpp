@@ -16,8 +16,7 @@ result<outcome> decide(const order&, const place& c, const given& g) {
     return record_event<placed>(c, *paid, status{order_status::held}).then_after(hold_time, expire{});
   total sum{has(g, bug::impure) ? ++calls : 0};
   for (const auto& s : c.seats) sum.total += s.price.amount;
-  if (has(g, bug::no_undo)) return ask<charge>(sum);
-  return ask<charge>(sum).undone_by<refund>();
+  return ask<charge>(sum);
 }
 
 result<outcome> decide(const order& s, const confirm&, const given& g) {
@@ -34,10 +33,10 @@ result<outcome> decide(const order& s, const expire&, const given& g) {
 result<outcome> decide(const payment&, const charge& c, const given&) { return record_event<charged>(c); }
 
 result<outcome> decide(const payment& s, const refund&, const given& g) {
-  return g.exists ? record_event<refunded>(s, voided{true}) : nothing();
+  return g.exists ? record_event<refunded>(s, is_refunded{true}) : nothing();
 }
 
-void evolve(payment& s, const charged& e) { s = compose<payment>(e, voided{false}); }
+void evolve(payment& s, const charged& e) { s = compose<payment>(e, is_refunded{false}); }
 
 system_declaration declare(bug planted, bool with_view) {
   system_builder s("boxoffice");
@@ -51,7 +50,10 @@ system_declaration declare(bug planted, bool with_view) {
       .finder("findByStatus", &order::status);
   s.context<payment>("payment", "payment", "payments").handles<charge, refund>().records<charged, refunded>();
   if (planted != bug::no_refund) s.whenever<expired>().tell<refund>();
-  s.whenever<placed>().notify("order", [](const placed& e) { return notification{e.buyer, "Your seats are held.", "order"}; });
+  s.whenever<placed>().notify("order", [planted](const placed& e) {
+    static int sent = 0;
+    return notification{e.buyer, planted == bug::impure_notification ? std::to_string(++sent) : "Your seats are held.", "order"};
+  });
   s.book("payments", "Each order that has not expired is paid.")
       .sums(&total::total)
       .left("ordered", adds<placed>, subtracts<expired>)

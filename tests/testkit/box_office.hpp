@@ -46,9 +46,14 @@ struct order : state<"order", booking, total, status<order_status>> {};
 
 struct charge : command<"charge", total> {};
 struct refund : command<"refund"> {};
+struct is_refunded {
+  bool is_refunded = false;
+  static field_list fields() { return {field<&is_refunded::is_refunded>("isRefunded").hide()}; }
+};
 struct charged : event<"Charged", total> {};
-struct refunded : event<"Refunded", total, voided> {};
-struct payment : state<"payment", total, voided> {};
+struct refunded : event<"Refunded", total, is_refunded> {};
+struct payment : state<"payment", total, is_refunded> {};
+inline bool archived(const payment& s) { return s.is_refunded; }
 
 struct till {
   std::int64_t till = 0;
@@ -62,12 +67,12 @@ result<outcome> decide(const order&, const expire&, const given&);
 
 enum class bug : std::uint8_t {
   none,
-  no_refund,       ///< an order that expires keeps its payment
-  no_undo,         ///< an order that fails keeps its payment
-  impure,          ///< a rule counts in a variable
-  needs_password,  ///< only the buyer "sesame" may order
-  endless_timer,   ///< a confirmed order sets its timer again and again
-  late_confirm,    ///< an order that has expired can be confirmed
+  no_refund,            ///< an order that expires keeps its payment
+  impure_notification,  ///< the text of a notification counts in a variable
+  impure,               ///< a rule counts in a variable
+  needs_password,       ///< only the buyer "sesame" may order
+  endless_timer,        ///< a confirmed order sets its timer again and again
+  late_confirm,         ///< an order that has expired can be confirmed
 };
 
 system_declaration declare(bug planted = bug::none, bool with_view = true);

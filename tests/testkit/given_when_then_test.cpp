@@ -22,7 +22,7 @@ aggregate_fixture<order> no_order() { return aggregate_fixture<order>().with_set
 }  // namespace
 
 TEST_CASE("kit: given a decision, when it is what the test expects, then each check passes") {
-  no_order().when(two_seats).then_asks(charge{250}, refund{});
+  no_order().when(two_seats).then_asks(charge{250});
   no_order().with(charged{250}).when(two_seats).then(was_placed).and_after(hold_time, expire{}).and_answers(was_placed);
   const auto held = no_order().followed_by(was_placed);
   held.when(confirm{}).then({was_confirmed});
@@ -45,9 +45,8 @@ TEST_CASE("kit: given an event that differs deep in a list, then the failure nam
 TEST_CASE("kit: given a decision of another kind, then each check fails and shows the decision") {
   const auto asks = no_order().when(two_seats), records = no_order().with(charged{250}).when(two_seats);
   const auto rejects = no_order().when(confirm{});
-  CHECK_THROWS_WITH(asks.then(was_placed), Contains(R"(asks charge {"total":250}, undone by refund {})"));
-  CHECK_THROWS_WITH(asks.then_asks(charge{250}), Contains("without an undo"));
-  CHECK_THROWS_WITH(asks.then_asks(charge{1}, refund{}), Contains("total is 250, not 1"));
+  CHECK_THROWS_WITH(asks.then(was_placed), Contains(R"(asks charge {"total":250})"));
+  CHECK_THROWS_WITH(asks.then_asks(charge{1}), Contains("total is 250, not 1"));
   CHECK_THROWS_AS(asks.then_nothing(), failure);
   CHECK_THROWS_AS(records.then({was_placed, was_confirmed}), failure);
   CHECK_THROWS_AS(records.and_after(hold_time * 2, expire{}), failure);

@@ -73,12 +73,6 @@ TEST_CASE("kit: given a book that does not balance, then one request without a f
   CHECK(simulation(with(bug::none)).run().runs == 1);
 }
 
-TEST_CASE("kit: given an ask without its undo, then a seed finds it, on one node and on a cluster", "[slow]") {
-  simulation s(with(bug::no_undo));
-  s.nodes(GENERATE(1U, 3U));
-  CHECK_THAT(found_and_repeated(s).violations.at(0), Contains("book"));
-}
-
 TEST_CASE("kit: given a rule that is wrong only after a timer, then a skip to the timer finds it") {
   simulation s(with(bug::late_confirm));
   s.invariant("a confirmed order is paid", [](const system_data& end) {
@@ -100,8 +94,12 @@ TEST_CASE("kit: given an invariant that the rules do not keep, then generated co
   CHECK(report.requests.size() <= 3);  // two collide; a generated command also depends on which orders exist
 }
 
-TEST_CASE("kit: given a rule that is not pure, then the second run of a seed shows it") {
-  CHECK_THROWS_WITH(simulation(with(bug::impure)).seeds(3).run(), Contains("the second time"));
+TEST_CASE("kit: given a rule that is not pure, then the replay of its chain shows it") {
+  CHECK_THROWS_WITH(simulation(with(bug::impure)).seeds(3).run(), Contains("replayed one after the other, it asks for other steps"));
+}
+
+TEST_CASE("kit: given a notification that is not pure, then the second run of a seed shows it") {
+  CHECK_THROWS_WITH(simulation(with(bug::impure_notification)).seeds(3).run(), Contains("the second time"));
 }
 
 TEST_CASE("kit: given a command that is never accepted, then the simulation fails until its values are chosen") {

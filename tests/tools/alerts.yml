@@ -11,7 +11,7 @@ tests:
       - {series: 'crema_http_requests_total{job="crema", route="/orders", status="503"}', values: '0+3x60'}
       - {series: 'crema_http_requests_total{job="crema", route="/actuator/health/readiness", status="503"}', values: '0+300x60'}
       - {series: 'crema_books_broken{job="crema", instance="a", book="drinks"}', values: '0x20 1 0x39'}
-      - {series: 'crema_undos_failing{job="crema", instance="a"}', values: '0x20 1 0x39'}
+      - {series: 'crema_overlap_violations_total{job="crema", instance="a"}', values: '2x60'}
       - {series: 'crema_service_misconfigured{job="crema", instance="a", context="stripe"}', values: '0x20 1 0x39'}
       - {series: 'crema_service_paused{job="crema", instance="a", context="stripe"}', values: '0x20 1x5 0x34'}
       - {series: 'crema_call_oldest_age_seconds{job="crema", instance="a", context="stripe"}', values: '0+30x28 0x31'}
@@ -99,12 +99,12 @@ tests:
       - {eval_time: 15m, expr: *firing, exp_samples: []}
       - {eval_time: 16m, expr: *firing, exp_samples: [{labels: '{alertname="CremaCallsWaiting", severity="warning", instance="a"}', value: 1}]}
 
-  - name: an undo fails
+  - name: an overlapping step is refused at its commit
     interval: 30s
-    input_series: [{series: 'crema_undos_failing{instance="a"}', values: '0x10 1x10'}]
+    input_series: [{series: 'crema_overlap_violations_total{instance="a"}', values: '0x10 1x10'}]
     promql_expr_test:
-      - {eval_time: 5m30s, expr: *firing, exp_samples: []}
-      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{alertname="CremaUndosFailing", severity="critical", instance="a"}', value: 1}]}
+      - {eval_time: 5m, expr: *firing, exp_samples: []}
+      - {eval_time: 6m, expr: *firing, exp_samples: [{labels: '{alertname="CremaOverlapViolated", severity="critical", instance="a"}', value: 1}]}
 
   - name: a duty is overdue, at first for a moment
     interval: 30s

@@ -6,6 +6,8 @@ from playwright.sync_api import expect
 from chromium import PHONE
 from cluster import an_order_in_each_shard, leader_of_three_shards
 from crema import drink_of, place, total, wait_until
+from pending_order import SETTINGS as PATIENT
+from pending_order import pending_order
 
 TOKEN = "drill"
 SETTINGS = {"faults.enabled": "true", "http.managementToken": TOKEN, "runtime.poisonAttempts": 2}
@@ -41,6 +43,19 @@ def test_a_stopped_context_is_started_where_its_messages_wait(make_node, visit, 
     page.get_by_role("button", name="Start drink").click()
     expect(page.get_by_text("Nothing is stuck")).to_be_visible()
     assert drink_of(node, order_id)
+
+
+def test_a_pending_step_is_shown_with_its_root_and_what_waits_for_it(make_node, visit):
+    node = make_node(PATIENT, system="breakfast")
+    page = open_as_manager(visit, node, "console/stuck")
+    with pending_order(node) as order:
+        order.meanwhile(node.patch, "/foodCatalogs/1", json={"stock": 50})
+        expect(page.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("order/1Its chain is still in progress.1")
+        page.get_by_role("link", name="Supervision").first.click()
+        actors = page.get_by_role("region", name="Active actors")
+        expect(actors.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("waiting held by order/1")
+    page.get_by_role("link", name="Stuck?").first.click()
+    expect(page.get_by_text("Nothing is stuck")).to_be_visible()
 
 
 def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):

@@ -123,6 +123,7 @@ nav:
               - /docs/formats/*.md
   - Explanation:
       - docs/CONCEPTS.md
+      - docs/transactions.md
       - docs/ARCHITECTURE.md
       - docs/faults.md
       - docs/budgets.md

@@ -32,7 +32,6 @@ export type Supervised = Pick<Schemas["supervised"], "name"> &
 /** The actors below a context, at any depth. A context's name and an actor's make its path: "payment/partition-3". */
 export const actorsIn = ({ children = [] }: Supervised): Supervised[] =>
   children.flatMap(child => [child, ...actorsIn(child)]);
-export type FailingUndo = Schemas["failingUndo"];
 export type Actors = Schemas["actors"];
 export type ActiveActor = Schemas["activeActor"];
 export type StuckStep = Schemas["stuckStep"];

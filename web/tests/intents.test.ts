@@ -91,7 +91,7 @@ test("only a problem document of the node proves that nothing was done", async (
     [refusal(503, "overloaded"), "not-done"],
     [refusal(504, "timed-out"), "not-done"],
     [
-      { status: 500, body: { type: "/hotel/problems/partner-failed", detail: "Undone.", outcome: "not-done" } },
+      { status: 500, body: { type: "/hotel/problems/partner-failed", detail: "No effect.", outcome: "not-done" } },
       "not-done",
     ],
     [{ status: 409, body: { type: "/problems/conflict" } }, "unknown"],

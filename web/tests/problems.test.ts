@@ -23,7 +23,7 @@ const pagesOf = (all: ReturnType<typeof problemsOf>) => all.map(({ page }) => pa
 test("a node that is well has no problems", () =>
   assert.deepEqual(
     problemsOf({
-      health: health({ journal: { status: "UP", queue: 3 }, undos: { status: "UP", failing: 0 } }),
+      health: health({ journal: { status: "UP", queue: 3 }, recovery: { status: "UP" } }),
       contexts: [context("order")],
       bulkheads: { circuitBreakers: { order: { state: "CLOSED" } as Bulkhead } },
     }),
@@ -33,7 +33,10 @@ test("a node that is well has no problems", () =>
 test("each problem leads to the page that mends it, the worst first", () => {
   const broken = { name: "payments", says: "Each valid order has a payment.", status: "broken" } as Book;
   const found = problemsOf({
-    health: health({ undos: { status: "DOWN", failing: 2 }, notifications: { status: "UP", failingReceivers: 1 } }),
+    health: health({
+      outbox: { status: "DOWN", full: ["drink"] },
+      notifications: { status: "UP", failingReceivers: 1 },
+    }),
     contexts: [context("drink", { state: "stopped" }), context("sale", { deadLetters: 3 })],
     bulkheads: {
       circuitBreakers: { payment: { state: "HALF_OPEN" } as Bulkhead, sale: { state: "OPEN" } as Bulkhead },
@@ -69,20 +72,19 @@ test("what a later version calls DOWN is named", () => {
 });
 
 test("who is no operator is told what is DOWN, and no number that he may not know", () => {
-  const names = ["cluster", "journal", "outbox", "recovery", "storage", "undos"];
+  const names = ["cluster", "journal", "outbox", "storage"];
   const found = problemsOf({ health: health(Object.fromEntries(names.map(name => [name, { status: "DOWN" }]))) });
   assert.deepEqual(
     found.map(({ text }) => text),
-    [
-      "cluster is DOWN.",
-      "journal is DOWN.",
-      "outbox is DOWN.",
-      "recovery is DOWN.",
-      "storage is DOWN.",
-      "undos is DOWN.",
-    ],
+    ["cluster is DOWN.", "journal is DOWN.", "outbox is DOWN.", "storage is DOWN."],
   );
 });
+
+test("a node that recovers is busy, not broken", () =>
+  assert.deepEqual(
+    problemsOf({ health: health({ recovery: { status: "DOWN" } }) }).map(({ tone }) => tone),
+    ["busy"],
+  ));
 
 test("a blocked commit is told from a failed one", () => {
   const textOf = (more: object) =>

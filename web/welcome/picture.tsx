@@ -40,7 +40,6 @@ export function scenesOf(steps: readonly Placed[]): ReadonlyMap<string, Scene> {
 const SCENE_MS = 350;
 
 function State({ step, onDiskMs }: { step: Step; onDiskMs: number | undefined }) {
-  if (step.undone) return <small class="bad">{say("undone")}</small>;
   if (step.state === "waiting") return <small class="busy">… {say("waits")}</small>;
   if (step.state !== "recorded") return <small class="bad">{say("dead")}</small>;
   const isMessage = step.cause === "notification";

@@ -24,7 +24,6 @@ export const say = texts({
   message: ["is told", "전달받음"],
   notification: ["tells you", "나에게 알림"],
   timer: ["is reminded", "예약 알림"],
-  undo: ["undoes its step", "되돌림"],
   replay: ["is told again", "다시 전달받음"],
   call: ["is called", "호출받음"],
   result: ["gets the result", "결과를 받음"],
@@ -34,7 +33,6 @@ export const say = texts({
   delivered: ["message sent", "메시지 발송"],
   waits: ["waits on disk", "디스크에서 대기 중"],
   dead: ["could not be handled", "처리하지 못함"],
-  undone: ["undone", "취소됨"],
   moreAboutIt: ["Every detail", "자세히 보기"],
 
   breakIt: ["Now break something", "이제 망가뜨려 보세요"],

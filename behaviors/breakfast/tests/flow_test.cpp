@@ -1,6 +1,5 @@
 // The whole breakfast system on a node in virtual time. The invariants of the simulation are in workload.cpp.
 #include <catch2/catch.hpp>
-#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -67,24 +66,24 @@ sim::client_operation next_operation(rng& random, const sim::client_knowledge& k
 
 }  // namespace
 
-TEST_CASE("breakfast: given a cancel came before the delivery knew of the order, when it fails, then the delivery starts after all") {
-  const bool prepared_before_undo = GENERATE(false, true);
-  auto system = breakfast();
-  // The test sends the cancel and its undo itself, to choose when they arrive. A cancel that fails triggers no policy.
-  std::erase_if(system.policies, [](const auto& p) { return p.event == &type_of<delivery_canceled>(); });
+TEST_CASE("breakfast: given a cancel comes before the delivery knows of the order, then the delivery starts only if the cancel fails") {
+  const bool fails = GENERATE(false, true);
+  auto system = with_failing_chain<cancel_order>(breakfast(), [fails](const given&) { return fails; });
+  // The test sends prepare_delivery itself, so that the cancel arrives first.
+  std::erase_if(system.policies, [](const auto& p) { return p.event == &type_of<ordered>(); });
   test_node node(system);
   open_shop(node);
-  const auto id = node.create(cancel_delivery{});
-  if (prepared_before_undo) {
-    REQUIRE(node.create(two_toasts) == id);
-    node.send(id, resume_delivery{});
-    CHECK(node.row<delivery>(id).status == delivery_status::ordered);
-    node.advance(std::chrono::minutes(10));
-  } else {
-    node.send(id, resume_delivery{});
-    REQUIRE(node.create(two_toasts) == id);
+  const auto id = node.create(two_toasts);
+  REQUIRE(node.try_send(id, cancel_order{}).ok() == !fails);
+  if (fails) {
+    REQUIRE(node.create(prepare_delivery{}) == id);
+    return check_one_order_is_shipped(node, id);
   }
-  check_one_order_is_shipped(node, id);
+  node.send(id, prepare_delivery{});
+  CHECK(node.row<my_order>(id).status == delivery_status::canceled);
+  CHECK(node.row<pay>(id).status == pay_status::canceled);
+  CHECK(node.row<catalog_view>(1).stock == 3);
+  node.verify();
 }
 
 TEST_CASE("breakfast: given two order the last units, then one wins") {
@@ -105,8 +104,9 @@ TEST_CASE("breakfast: given faults and failing chains, then the invariants hold 
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<order_canceled>() > 20);
   CHECK(totals.recorded<ordered>() > totals.recorded<order_canceled>() + 20);
-  CHECK(totals.recorded_as_undo<delivery_resumed>() > 20);
-  CHECK(totals.recorded_as_undo<canceled>() > 20);
+  CHECK(totals.failed_chains > 20);
+  CHECK(totals.recorded<paid>() == totals.recorded<ordered>());
+  CHECK(totals.recorded<delivery_canceled>() == totals.recorded<order_canceled>());
   CHECK(totals.recorded<delivery_put_back>() > 0);
   CHECK(totals.recorded<catalog_removed>() > 0);
 }

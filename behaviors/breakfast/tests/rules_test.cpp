@@ -16,7 +16,6 @@
 #include "behaviors/breakfast/order.hpp"
 #include "behaviors/breakfast/pay.hpp"
 #include "behaviors/breakfast/views.hpp"
-#include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
 #include "tests/behaviors/records.hpp"
 
@@ -46,15 +45,13 @@ const ordered was_ordered{{20, 1, 2, std::nullopt}};
 const order_canceled was_canceled{{20, 1, 2, delivery_status::canceled}};
 
 const approve_pay to_pay{20, 50_dec, 1};
-const paid was_paid{{11, 20, 50_dec, pay_status::paid, 1, false}};
-const canceled was_refunded{{11, 20, 50_dec, pay_status::canceled, 1, false}};
-const canceled was_voided{{11, 20, 50_dec, pay_status::canceled, 1, true}};
+const paid was_paid{{11, 20, 50_dec, pay_status::paid, 1}};
+const canceled was_refunded{{11, 20, 50_dec, pay_status::canceled, 1}};
 
 const delivery_ordered was_prepared{{11, delivery_status::ordered}};
 const shipped was_shipped{{11, delivery_status::started}};
 const delivered was_delivered{{11, delivery_status::completed}};
-const delivery_canceled was_stopped{11, delivery_status::canceled, true};
-const delivery_canceled was_stopped_unknown{11, delivery_status::canceled, false};
+const delivery_canceled was_stopped{{11, delivery_status::canceled}};
 
 deliveries at_the_door(bool auto_ship) { return deliveries{}.where("autoShip", auto_ship); }
 
@@ -256,21 +253,17 @@ TEST_CASE("breakfast order: given nothing, when placed, then customer, stock and
   const auto first = asked(past.when(twenty));
   CHECK(first.command.as<check_customer>() != nullptr);
   CHECK(first.to == 2);
-  CHECK_FALSE(static_cast<bool>(first.undo));
 
   past = past.with(has_joined);
   const auto second = asked(past.when(twenty));
   CHECK(as<take_stock>(second.command).qty == 20);
   CHECK(as<take_stock>(second.command).for_order == 11);
   CHECK(second.to == 1);
-  CHECK(as<give_back_stock>(second.undo).qty == 20);
-  CHECK(as<give_back_stock>(second.undo).for_order == 11);
 
   past = past.with(was_taken);
   const auto third = asked(past.when(twenty));
   CHECK(same(as<approve_pay>(third.command), to_pay));
   CHECK_FALSE(third.to.has_value());
-  CHECK(third.undo.as<void_pay>() != nullptr);
 
   const auto e = only<ordered>(past.with(was_paid).when(twenty));
   CHECK(same(e, was_ordered));
@@ -289,12 +282,11 @@ TEST_CASE("breakfast order: given an order, when placed again, then it is reject
   orders::of(was_ordered, was_canceled).when(twenty).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("breakfast order: given an order, when canceled, then it asks its delivery, undone by resuming it") {
+TEST_CASE("breakfast order: given an order, when canceled, then it asks its delivery") {
   for (const auto& past : {orders::of(was_ordered), orders::of(was_ordered, order_status_changed{{20, 1, 2, delivery_status::started}})}) {
     const auto a = asked(past.when(cancel_order{}));
     CHECK(a.command.as<cancel_delivery>() != nullptr);
     CHECK_FALSE(a.to.has_value());
-    CHECK(a.undo.as<resume_delivery>() != nullptr);
     const auto e = only<order_canceled>(past.with(was_stopped).when(cancel_order{}));
     CHECK(same(e, was_canceled));
     CHECK(past.followed_by(e).exists());
@@ -357,35 +349,22 @@ TEST_CASE("breakfast pay: given it was canceled, when approval is requested, the
   pays::of(was_paid, was_refunded).when(to_pay).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("breakfast pay: given it was voided, when approval is requested, then it starts over") {
-  const auto past = pays::of(was_paid, was_voided);
-  CHECK_FALSE(past.exists());
-  CHECK(past.followed_by(only<paid>(past.when(to_pay))).exists());
-}
-
-TEST_CASE("breakfast pay: given Paid, when voided, then it is archived, when canceled, it is still there") {
+TEST_CASE("breakfast pay: given Paid, when canceled, then it is still there") {
   const auto past = pays::of(was_paid);
-  const auto voided = only<canceled>(past.when(void_pay{}));
-  CHECK(same(voided, was_voided));
-  CHECK_FALSE(past.followed_by(voided).exists());
-  CHECK(archived(past.followed_by(voided).state));
   const auto refunded = only<canceled>(past.when(cancel_pay{}));
   CHECK(same(refunded, was_refunded));
   CHECK(past.followed_by(refunded).exists());
   CHECK(answered(past.followed_by(refunded).state) == R"("orderid":11,"amout":20,"amount":50.0,"status":"Order Canceled-payment")");
 }
 
-TEST_CASE("breakfast pay: given no payment or one already reversed, when voided or canceled, then nothing changes") {
-  for (const auto& past : {pays{}, pays::of(was_paid, was_refunded), pays::of(was_paid, was_voided)}) {
-    past.when(void_pay{}).then_nothing();
-    past.when(cancel_pay{}).then_nothing();
-  }
+TEST_CASE("breakfast pay: given no payment or one already reversed, when canceled, then nothing changes") {
+  for (const auto& past : {pays{}, pays::of(was_paid, was_refunded)}) past.when(cancel_pay{}).then_nothing();
 }
 
 TEST_CASE("breakfast delivery: given nothing and autoShip off, when prepared, then it is Ordered and waits") {
   const auto e = only<delivery_ordered>(at_the_door(false).when(prepare_delivery{}));
   CHECK(same(e, was_prepared));
-  CHECK(same(deliveries::of(e).state, delivery{11, delivery_status::ordered, delivery_status::ordered, false}));
+  CHECK(same(deliveries::of(e).state, delivery{{11, delivery_status::ordered}}));
 }
 
 TEST_CASE("breakfast delivery: given nothing and autoShip on, when prepared, then it is Ordered and starts by itself") {
@@ -441,12 +420,10 @@ TEST_CASE("breakfast delivery: any other status change is rejected, naming the c
   refused(deliveries::of(was_prepared, was_stopped), complete_delivery{}, "Cancelled-delivery", "Delivery Completed");
 }
 
-TEST_CASE("breakfast delivery: given nothing, or nothing but a cancel that failed, then there is no delivery to start or complete") {
-  for (const auto& past : {deliveries{}, deliveries::of(was_stopped_unknown, delivery_resumed{{11, delivery_status::ordered}})}) {
-    past.when(start_delivery{}).then_rejected(rejection_kind::not_found);
-    past.when(complete_delivery{}).then_rejected(rejection_kind::not_found);
-    past.when(put_back_delivery{}).then_rejected(rejection_kind::not_found);
-  }
+TEST_CASE("breakfast delivery: given nothing, then there is no delivery to start or complete") {
+  deliveries{}.when(start_delivery{}).then_rejected(rejection_kind::not_found);
+  deliveries{}.when(complete_delivery{}).then_rejected(rejection_kind::not_found);
+  deliveries{}.when(put_back_delivery{}).then_rejected(rejection_kind::not_found);
 }
 
 TEST_CASE(
@@ -465,76 +442,13 @@ TEST_CASE("breakfast delivery: given it has arrived, when its order is canceled,
   deliveries::of(was_prepared, was_shipped, was_delivered).when(cancel_delivery{}).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("breakfast delivery: given the cancel comes before the delivery is known, then the order's message leaves it canceled") {
-  const auto e = only<delivery_canceled>(deliveries{}.when(cancel_delivery{}));
-  CHECK(same(e, was_stopped_unknown));
-  const auto after = deliveries::of(e).where("autoShip", true);
-  CHECK(after.exists());
-  CHECK(after.state.status == delivery_status::canceled);
-  const auto noted = after.when(prepare_delivery{});
-  REQUIRE(noted.ok());
-  REQUIRE(noted->events.size() == 1);
-  REQUIRE(noted->timers.size() == 1);
-  const auto known = after.followed_by(as<delivery_ordered>(noted->events[0]));
-  CHECK(known.state.status == delivery_status::canceled);
-  known.when(prepare_delivery{}).then_nothing();
-  known.when(start_if_resumed{}).then_nothing();
-}
-
-TEST_CASE("breakfast delivery: given the order's message met a cancel that failed in the end, then it is not lost") {
-  for (const bool starts : {false, true}) {
-    auto past = deliveries::of(was_stopped_unknown).where("autoShip", starts);
-    const auto noted = past.when(prepare_delivery{});
-    REQUIRE(noted.ok());
-    CHECK(noted->timers.size() == (starts ? 1U : 0U));
-    past.take(as<delivery_ordered>(noted->events.at(0)));
-    past.take(only<delivery_resumed>(past.when(resume_delivery{})));
-    CHECK(past.exists());
-    CHECK(past.state.status == delivery_status::ordered);
-    CHECK(same(only<shipped>(past.when(start_if_resumed{})), was_shipped));
-    past.followed_by(was_shipped).when(start_if_resumed{}).then_nothing();
-  }
-}
-
-TEST_CASE("breakfast delivery: given a cancel that failed after all, when resumed, then it is what it was before") {
-  for (const auto& past : {deliveries::of(was_prepared), deliveries::of(was_prepared, was_shipped)}) {
-    const auto stopped = past.followed_by(only<delivery_canceled>(past.when(cancel_delivery{})));
-    const auto e = only<delivery_resumed>(stopped.when(resume_delivery{}));
-    CHECK(e.status == past.state.status);
-    const auto after = stopped.followed_by(e);
-    CHECK(after.exists());
-    CHECK(after.state.status == past.state.status);
-    after.when(resume_delivery{}).then_nothing();
-    CHECK(same(only<delivery_canceled>(after.when(cancel_delivery{})), was_stopped));
-  }
-}
-
-TEST_CASE(
-    "breakfast delivery: given a failed cancel that came first, when resumed, then there is none yet, and the order's own message makes "
-    "it") {
-  auto past = deliveries::of(was_stopped_unknown).where("autoShip", false);
-  past.take(only<delivery_resumed>(past.when(resume_delivery{})));
-  CHECK_FALSE(past.exists());
-  CHECK(archived(past.state));
-  past.when(resume_delivery{}).then_nothing();
-  CHECK(same(only<delivery_canceled>(past.when(cancel_delivery{})), was_stopped_unknown));
-  past.take(only<delivery_ordered>(past.when(prepare_delivery{})));
-  CHECK(past.exists());
-  CHECK(past.state.status == delivery_status::ordered);
-}
-
-TEST_CASE("breakfast delivery: the state left by an early cancel survives storage") {
-  std::string bytes;
-  encode_fields(type_of<delivery_canceled>(), &was_stopped_unknown, bytes);
-  const auto back = as<delivery_canceled>(decode_fields(type_of<delivery_canceled>(), type_of<delivery_canceled>().version, bytes));
-  CHECK(same(back, was_stopped_unknown));
-  CHECK(archived(deliveries::of(back, delivery_resumed{{11, delivery_status::ordered}}).state));
-}
-
-TEST_CASE("breakfast delivery: given nothing or no cancel, when resumed, then nothing changes") {
-  deliveries{}.when(resume_delivery{}).then_nothing();
-  deliveries::of(was_prepared, was_shipped).when(resume_delivery{}).then_nothing();
-  deliveries::of(was_prepared, was_shipped, was_delivered).when(resume_delivery{}).then_nothing();
+TEST_CASE("breakfast delivery: given the cancel comes before the order's message, then the delivery is ordered and canceled at once") {
+  const auto r = deliveries{}.when(cancel_delivery{});
+  REQUIRE(r.ok());
+  REQUIRE(r->events.size() == 2);
+  CHECK(same(as<delivery_ordered>(r->events[0]), was_prepared));
+  CHECK(same(as<delivery_canceled>(r->events[1]), was_stopped));
+  CHECK(same(as<delivery_canceled>(r->answer), was_stopped));
 }
 
 TEST_CASE("breakfast: an order prepares its delivery, whose steps are noted at the order") {
@@ -552,16 +466,11 @@ TEST_CASE("breakfast: an order prepares its delivery, whose steps are noted at t
 TEST_CASE("breakfast: a canceled delivery takes the payment back, and that gives the stock back to its catalogue") {
   const auto system = breakfast::breakfast();
   CHECK(policy_command_names(system, was_stopped) == std::vector<std::string>{"cancel_pay"});
-  CHECK(policy_command_names(system, was_stopped_unknown) == std::vector<std::string>{"cancel_pay"});
   const auto all = policy_commands(system, was_refunded);
   REQUIRE(all.size() == 1);
   CHECK(as<give_back_stock>(all[0].command).qty == 20);
   CHECK(as<give_back_stock>(all[0].command).for_order == 11);
   CHECK(all[0].to == 1);
-}
-
-TEST_CASE("breakfast: a voided payment sends no command, because the chain returns its order's stock") {
-  CHECK(policy_commands(breakfast::breakfast(), was_voided).empty());
 }
 
 TEST_CASE("breakfast: the remaining events send no commands") {
@@ -570,7 +479,6 @@ TEST_CASE("breakfast: the remaining events send no commands") {
   CHECK(policy_commands(system, order_status_changed{{20, 1, 2, delivery_status::started}}).empty());
   CHECK(policy_commands(system, was_paid).empty());
   CHECK(policy_commands(system, was_prepared).empty());
-  CHECK(policy_commands(system, delivery_resumed{{11, delivery_status::started}}).empty());
   CHECK(policy_commands(system, was_taken).empty());
   CHECK(policy_commands(system, may_have_executed).empty());
   CHECK(system.notifications.empty());
@@ -583,10 +491,10 @@ TEST_CASE("breakfast: deliveries start automatically by default, and every event
   CHECK(system.event_attributes == std::vector<std::pair<std::string, bool>>{{"me", true}});
 }
 
-TEST_CASE("breakfast: every aggregate except an order can be archived") {
+TEST_CASE("breakfast: only a customer and a catalogue can be archived") {
   for (const auto& c : breakfast::breakfast().contexts) {
     INFO(c.name);
-    CHECK(static_cast<bool>(c.archived) == (c.name != "order"));
+    CHECK(static_cast<bool>(c.archived) == (c.name == "customer" || c.name == "foodCatalog"));
   }
 }
 
@@ -605,14 +513,14 @@ TEST_CASE("breakfast myOrders: an order's row follows its delivery") {
 
 TEST_CASE("breakfast myOrders: a canceled order's row stays, canceled, a delivery without an order makes none") {
   projection<my_order> page(breakfast::breakfast(), "myOrder");
-  page.take(was_ordered).take(was_stopped_unknown);
+  page.take(was_ordered).take(was_prepared).take(was_stopped);
   CHECK(same(page.row(), my_order{11, 2, 1, 20, 11, delivery_status::canceled}));
   page.take(was_prepared, 12).take(was_shipped, 12).take(was_delivered, 12).take(was_stopped, 12);
   CHECK(page.size() == 1);
   CHECK(answered(page.row()) == R"("orderid":11,"customerid":2,"foodcatlogid":1,"qty":20,"deliveryid":11,"status":"Cancelled-delivery")");
 }
 
-TEST_CASE("breakfast foodCatalogViews: a catalogue's row adds up what its stock changed by") {
+TEST_CASE("breakfast foodCatalogViews: a catalogue's row follows its stock") {
   projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
   page.take(was_registered);
   CHECK(same(page.row(), catalog_view{11, "toast", 100, 2.5_dec}));
@@ -623,26 +531,6 @@ TEST_CASE("breakfast foodCatalogViews: a catalogue's row adds up what its stock 
   page.take(stock_changed{{"bagel", 90, 3_dec, -10, 11}}).take(stock_changed{{"bagel", 110, 3_dec, 20, 11}});
   CHECK(same(page.row(), catalog_view{11, "bagel", 110, 3_dec}));
   CHECK(page.size() == 1);
-}
-
-TEST_CASE(
-    "breakfast foodCatalogViews: given an order's chain is still open, when another takes stock, then only confirmed changes are shown") {
-  projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
-  page.take(was_registered);
-  page.take(stock_changed{{"toast", 75, 2.5_dec, -5, 11}});  // after 20 were taken by a chain that is still open
-  CHECK(page.row().stock == 95);
-  page.take(was_taken);  // that chain is now confirmed
-  CHECK(page.row().stock == 75);
-}
-
-TEST_CASE(
-    "breakfast foodCatalogViews: given the catalogue was changed during an order's chain, when the chain is confirmed, then the change "
-    "stays") {
-  projection<catalog_view> page(breakfast::breakfast(), "foodCatalogView");
-  page.take(was_registered);
-  page.take(catalog_changed{{"bagel", 50, 3_dec, -30}});  // set to 50 after 20 of 100 were taken
-  page.take(was_taken);                                   // recorded before, with the old name and price; shown only now
-  CHECK(same(page.row(), catalog_view{11, "bagel", 50, 3_dec}));
 }
 
 TEST_CASE("breakfast foodCatalogViews: a removed catalogue's row goes, and stock that comes late does not bring it back") {

@@ -500,7 +500,7 @@ def test_events_of_the_whole_flow(make_node):
     assert by_type["Shipped"]["status"] == START and by_type["Shipped"]["orderId"] == first
     assert by_type["Delivered"]["status"] == COMPLETED
     assert by_type["Cancelled"]["status"] == "Order Canceled-payment" and by_type["Cancelled"]["orderid"] == second
-    assert not any(name in e for e in events for name in ("voided", "wasKnown", "removed", "left"))
+    assert not any(name in e for e in events for name in ("removed", "left"))
     history = fresh.get(f"/deliveries/{first}/events", headers={"Accept": "application/x-ndjson"}).text.splitlines()
     told = [json.loads(line)["eventType"] for line in history]
     assert told[-2:] == ["Shipped", "Delivered"] and len(told) == 3

@@ -54,9 +54,7 @@ void check_page(std::uint64_t id, const order& o, const delivery& d, const my_or
   const auto number = static_cast<std::int64_t>(id);
   found.expect(page.order_id == number && page.customer_id == o.customer_id && page.catalog_id == o.catalog_id && page.qty == o.qty,
                "myOrder ", id, " does not show its order");
-  // If a failed cancel arrived before the delivery was prepared, the row has no status until the delivery starts.
-  found.expect(page.delivery_id == number && page.status.value_or(delivery_status::ordered) == d.status, "myOrder ", id,
-               " does not show its delivery");
+  found.expect(page.delivery_id == number && page.status == d.status, "myOrder ", id, " does not show its delivery");
 }
 
 void check_order(std::uint64_t id, const order& o, const final_state& end, bool auto_ship, violations& found) {
@@ -69,9 +67,8 @@ void check_order(std::uint64_t id, const order& o, const final_state& end, bool 
   const auto& d = *delivered->row.as<delivery>();
   const auto number = static_cast<std::int64_t>(id);
   check_page(id, o, d, *shown->row.as<my_order>(), found);
-  found.expect(d.order_id == number && !d.unknown, "delivery ", id, " does not know its order");
-  found.expect(p.order_id == number && !p.voided && p.qty == o.qty && p.catalog_id == o.catalog_id, "order ", id,
-               " and its payment disagree");
+  found.expect(d.order_id == number, "delivery ", id, " does not know its order");
+  found.expect(p.order_id == number && p.qty == o.qty && p.catalog_id == o.catalog_id, "order ", id, " and its payment disagree");
   found.expect(stands(o) == (p.status == pay_status::paid), "order ", id, " and its payment disagree on whether it stands");
   found.expect(stands(o) == (d.status != delivery_status::canceled), "order ", id, " and its delivery disagree on whether it stands");
   if (!stands(o)) return;

@@ -60,7 +60,7 @@ void check_nothing_is_kept(const test_node& node) {
   CHECK(node.rows<mypage>().empty());
   CHECK(node.rows<orderinfo>().empty());
   CHECK(node.notifications().empty());
-  CHECK(node.events<drink_ordered>().empty());
+  CHECK(node.events().empty());
 }
 
 }  // namespace
@@ -116,12 +116,11 @@ TEST_CASE("cafeteria: given the sale is stopped, when an order is placed, then n
   REQUIRE_FALSE(placed.ok());
   CHECK(placed.why().kind == rejection_kind::stopped);
   node.start_context("sale");
-  CHECK(node.events().empty());
   check_nothing_is_kept(node);
   check_order(node, node.create(coffee), drink_status::payment_approved, mypage_status::ordered);
 }
 
-TEST_CASE("cafeteria: given a chain fails after the sale or the payment was recorded, then nothing of it is kept or shown") {
+TEST_CASE("cafeteria: given a chain fails after the sale or the payment took its step, then nothing of it is kept or shown") {
   const bool after_payment = GENERATE(false, true);
   const auto with_failure = after_payment ? &with_failing_chain<place_order> : &with_failing_chain<approve_payment>;
   bool fails = true;
@@ -154,18 +153,22 @@ TEST_CASE("cafeteria: a policy's command that comes twice counts once") {
 TEST_CASE("cafeteria: given faults and failing chains, then the invariants hold for any number of shards") {
   auto workload = sim::workload_of("cafeteria");
   workload.declare = [] { return with_failing_chain<place_order>(with_failing_chain<approve_payment>(cafeteria())); };
-  int ledger_rows_with_other_total = 0;  // an order was counted between another order's count and its undo
-  auto totals = simulate(workload, [&](const sim::final_state& end) {
-    std::map<std::int64_t, std::int64_t> total_by_order;
-    for (const auto& [id, e] : end.recorded<sale_counted>()) total_by_order[e.order_id] = e.sum_amt;
-    for (const auto& [id, row] : end.view<sale_page>("salePage"))
-      if (row.amt > 0 && row.sum_amt < total_by_order[row.order_id]) ++ledger_rows_with_other_total;
-  });
+  // Counts overlap, so one may be decided on another that is dropped later.
+  const auto check_running_totals = [](const sim::final_state& end) {
+    std::map<std::uint64_t, std::int64_t> total_by_sale;
+    for (const auto& r : end.journal)
+      for (const auto& e : r.events) {
+        if (const auto* const counted = e.as<sale_counted>()) REQUIRE(counted->sum_amt == (total_by_sale[r.subject.id] += counted->amt));
+        if (const auto* const back = e.as<sale_uncounted>()) REQUIRE(back->sum_amt == (total_by_sale[r.subject.id] -= back->amt));
+      }
+  };
+  auto totals = simulate(workload, check_running_totals);
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<payment_canceled>() > 20);
-  CHECK(totals.recorded_as_undo<payment_canceled>() > 20);
+  CHECK(totals.failed_chains > 20);
+  CHECK(totals.recorded<payment_approved>() == totals.recorded<ordered>());
+  CHECK(totals.recorded<sale_counted>() == totals.recorded<ordered>());
   CHECK(totals.recorded<order_cancel_reverted>() > 0);
-  CHECK(ledger_rows_with_other_total > 0);
 }
 
 }  // namespace crema::cafeteria::flow_test

@@ -30,8 +30,7 @@ const auto was_reverted = compose<order_cancel_reverted>(was_ordered);
 
 const auto pay = compose<approve_payment>(order_id{11}, two_coffees);
 const auto was_paid = compose<payment_approved>(pay, yyyymm{"202102"}, create_time{default_time}, status{payment_status::payment_approved});
-const auto was_refunded = compose<payment_canceled>(was_paid, status{payment_status::payment_canceled}, voided{false});
-const auto was_voided = compose<payment_canceled>(was_refunded, voided{true});
+const auto was_refunded = compose<payment_canceled>(was_paid, status{payment_status::payment_canceled});
 
 const auto brew = compose<make_drink>(pay);
 const auto stop_it = compose<cancel_drink>(pay, cancel_attempt{1});
@@ -42,8 +41,7 @@ const auto was_stopped = compose<drink_canceled>(was_queued, status{drink_status
 const auto was_too_late = compose<cancel_failed>(was_receipted, cancel_attempt{1});
 
 const auto count = compose<count_sale>(pay, yyyymm{"202102"});
-const auto uncount = compose<uncount_sale>(count, voided{false});
-const auto uncount_void = compose<uncount_sale>(count, voided{true});
+const auto uncount = compose<uncount_sale>(count);
 const auto was_counted = compose<sale_counted>(count, sum_amt{1000});
 
 using orders = aggregate_fixture<order>;
@@ -69,7 +67,7 @@ void comes_back(const T& object) {
 
 }  // namespace
 
-TEST_CASE("order: given nothing, when placed, then it asks for the payment, undone by voiding it") {
+TEST_CASE("order: given nothing, when placed, then it asks for the payment") {
   const auto r = orders{}.when(two_coffees);
   REQUIRE(r.ok());
   CHECK(r->events.empty());
@@ -82,8 +80,6 @@ TEST_CASE("order: given nothing, when placed, then it asks for the payment, undo
   CHECK(asked->qty == 2);
   CHECK(asked->amt == 1000);
   CHECK_FALSE(r->asks.front().to.has_value());
-  REQUIRE(r->asks.front().undo.as<void_payment>() != nullptr);
-  CHECK(r->asks.front().undo.as<void_payment>()->order_id == 11);
 }
 
 TEST_CASE("order: given nothing, when placed and paid, then it is Ordered") {
@@ -137,8 +133,7 @@ TEST_CASE("order: given an uncanceled or missing order, when a cancel is reverte
   orders{}.when(revert_cancel{11, 1}).then_nothing();
 }
 
-TEST_CASE(
-    "payment: given nothing, when approval is requested, then it asks to count the sale of this month, undone by uncounting it as void") {
+TEST_CASE("payment: given nothing, when approval is requested, then it asks to count the sale of this month") {
   const auto r = payments{}.when(pay);
   REQUIRE(r.ok());
   CHECK(r->events.empty());
@@ -149,12 +144,6 @@ TEST_CASE(
   CHECK(asked->phone_number == phone);
   CHECK(asked->amt == 1000);
   CHECK(asked->order_id == 11);
-  const auto* undo = r->asks.front().undo.as<uncount_sale>();
-  REQUIRE(undo != nullptr);
-  CHECK(undo->yyyymm == asked->yyyymm);
-  CHECK(undo->phone_number == asked->phone_number);
-  CHECK(undo->amt == asked->amt);
-  CHECK(undo->voided);
 }
 
 TEST_CASE(
@@ -195,38 +184,16 @@ TEST_CASE("payment: given a canceled payment, when approval is requested, then i
   payments::of(was_paid, was_refunded).when(pay).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("payment: given a voided payment, when approval is requested, then it starts over") {
-  const auto past = payments::of(was_paid, was_voided);
-  CHECK_FALSE(past.exists());
-  REQUIRE(past.when(pay).ok());
-  CHECK(past.when(pay)->asks.size() == 1);
-  auto again = past;
-  again.take(only<payment_approved>(past.with(was_counted).when(pay)));
-  CHECK(again.exists());
-  CHECK(again.state.status == payment_status::payment_approved);
-}
-
-TEST_CASE("payment: given an approved payment, when voided, then it is canceled and archived") {
-  const auto e = only<payment_canceled>(payments::of(was_paid).when(void_payment{11}));
-  CHECK(e.voided);
-  CHECK(e.yyyymm == "202102");
-  CHECK(e.amt == 1000);
-  CHECK_FALSE(payments::of(was_paid, e).exists());
-}
-
 TEST_CASE("payment: given an approved payment, when canceled, then it is PaymentCanceled and still there") {
   const auto e = only<payment_canceled>(payments::of(was_paid).when(cancel_payment{11}));
-  CHECK_FALSE(e.voided);
   CHECK(e.yyyymm == "202102");
+  CHECK(e.amt == 1000);
   CHECK(payments::of(was_paid, e).exists());
   CHECK(payments::of(was_paid, e).state.status == payment_status::payment_canceled);
 }
 
-TEST_CASE("payment: given no payment or one already reversed, when voided or canceled, then nothing changes") {
-  for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
-    past.when(void_payment{11}).then_nothing();
-    past.when(cancel_payment{11}).then_nothing();
-  }
+TEST_CASE("payment: given no payment or one already reversed, when canceled, then nothing changes") {
+  for (const auto& past : {payments{}, payments::of(was_paid, was_refunded)}) past.when(cancel_payment{11}).then_nothing();
 }
 
 TEST_CASE("drink: given nothing, when the payment is approved, then the barista knows it") {
@@ -308,24 +275,6 @@ TEST_CASE("sale: given a sum, when an order is canceled, then the amount is take
   CHECK(sales::of(was_counted, e).exists());
 }
 
-TEST_CASE("sale: given only an order whose chain failed, when uncounted, then no sale remains") {
-  const auto e = only<sale_uncounted>(sales::of(was_counted).when(uncount_void));
-  CHECK_FALSE(sales::of(was_counted, e).exists());
-  auto again = sales::of(was_counted, e);
-  again.when(uncount_void).then_nothing();
-  again.take(only<sale_counted>(again.when(count)));
-  CHECK(again.exists());
-  CHECK(again.state.sum_amt == 1000);
-}
-
-TEST_CASE("sale: given an order that stands, when another one's chain fails, then the sale stays with the first") {
-  auto both = sales::of(was_counted);
-  both.take(only<sale_counted>(both.when(count)));
-  both.take(only<sale_uncounted>(both.when(uncount_void)));
-  CHECK(both.exists());
-  CHECK(both.state.sum_amt == 1000);
-}
-
 TEST_CASE("sale: an order without a price makes a sale of zero, which is there") {
   const auto e = only<sale_counted>(sales{}.when(count_sale{11, phone, "water", "202102", 0}));
   CHECK(sales::of(e).exists());
@@ -333,7 +282,7 @@ TEST_CASE("sale: an order without a price makes a sale of zero, which is there")
 
 TEST_CASE("sale: nothing is taken from a sale that is not there, and never more than there is") {
   sales{}.when(uncount).then_nothing();
-  sales::of(was_counted).when(uncount_sale{12, phone, "tea", "202102", 1001, false}).then_rejected(rejection_kind::conflict);
+  sales::of(was_counted).when(uncount_sale{12, phone, "tea", "202102", 1001}).then_rejected(rejection_kind::conflict);
 }
 
 TEST_CASE("sale: the sum is never wrapped") {
@@ -382,11 +331,10 @@ TEST_CASE("cafeteria: every record comes back from its bytes") {
   comes_back(was_reverted);
   comes_back(orders::of(was_ordered, was_canceled).state);
   comes_back(pay);
-  comes_back(void_payment{11});
   comes_back(cancel_payment{11});
   comes_back(was_paid);
-  comes_back(was_voided);
-  comes_back(payments::of(was_paid, was_voided).state);
+  comes_back(was_refunded);
+  comes_back(payments::of(was_paid, was_refunded).state);
   comes_back(brew);
   comes_back(receipt_drink{});
   comes_back(finish_drink{});
@@ -398,9 +346,9 @@ TEST_CASE("cafeteria: every record comes back from its bytes") {
   comes_back(was_too_late);
   comes_back(drinks::of(was_queued, was_receipted, was_too_late).state);
   comes_back(count);
-  comes_back(uncount_void);
+  comes_back(uncount);
   comes_back(was_counted);
-  comes_back(sale_uncounted{11, phone, "coffee", 1000, "202102", 0, true});
+  comes_back(sale_uncounted{11, phone, "coffee", 1000, "202102", 0});
   comes_back(sales::of(was_counted).state);
   comes_back(mypage{11, phone, "coffee", 2, 1000, mypage_status::order_canceled, mypage_status::receipted});
   comes_back(orderinfo{11, phone, "coffee", 2, drink_status::drink_canceled});

@@ -34,7 +34,7 @@ TEST_CASE("hotel: given overlaps are rejected and a booking fails after its paym
   bool fails = true;
   test_node node(with_failing_chain<place_booking>(hotel(), [&](const given& g) { return fails && g.reply<payment_approved>(); }));
   REQUIRE_FALSE(node.try_create(stay_in_may(5, 8)).ok());
-  CHECK(node.rows<payment>().empty());
+  CHECK(node.events().empty());
   CHECK(node.notifications().empty());
   fails = false;
   const auto id = node.create(stay_in_may(6, 9));
@@ -82,8 +82,8 @@ TEST_CASE("hotel: given faults and failing chains, then the invariants hold for 
   CHECK(totals.recorded<book_canceled>() > 20);
   CHECK(totals.recorded<stay_shortened>() > 0);
   CHECK(totals.recorded<booked>() > totals.recorded<book_canceled>() + 20);
-  CHECK(totals.recorded_as_undo<payment_canceled>() > 20);
-  CHECK(totals.recorded_as_undo<stay_released>() > 20);
+  CHECK(totals.failed_chains > 20);
+  CHECK(totals.recorded<payment_approved>() == totals.recorded<booked>());
 }
 
 }  // namespace crema::hotel::flow_test

@@ -52,9 +52,8 @@ const book_canceled was_canceled{{11, 1, 1000, 20, 10, may_5, may_8, book_status
 const book_canceled was_canceled_by_calendar{{11, 1, 1000, 20, 10, may_5, may_8, book_status::canceled, true}};
 
 const approve_payment to_pay{11, 1, 10, 20, 1000, may_5, may_8};
-const payment_approved was_paid{{11, 1, 10, 20, 1000, may_5, may_8, pay_status::approved, false}};
-const payment_canceled was_refunded{{11, 1, 10, 20, 1000, may_5, may_8, pay_status::canceled, false}};
-const payment_canceled was_voided{{11, 1, 10, 20, 1000, may_5, may_8, pay_status::canceled, true}};
+const payment_approved was_paid{{11, 1, 10, 20, 1000, may_5, may_8, pay_status::approved}};
+const payment_canceled was_refunded{{11, 1, 10, 20, 1000, may_5, may_8, pay_status::canceled}};
 
 const stay_reserved was_reserved{1, 11, may_5, may_8, {20210225}};
 const notified was_notified{{11, "guest 10", "Hello Your booking is made", default_time}};
@@ -111,12 +110,11 @@ TEST_CASE("hotel room: given an unregistered room, when checked, then it has no 
   rooms{}.where("requireRoom", true).when(check_room{}).then_rejected(rejection_kind::invalid, "roomId");
 }
 
-TEST_CASE("hotel book: given overlaps are not rejected, when placed, then it asks for the payment, undone by voiding it") {
+TEST_CASE("hotel book: given overlaps are not rejected, when placed, then it asks for the payment") {
   const auto r = at_the_desk().when(three_nights);
   const auto a = asked(r);
   CHECK(same(as<approve_payment>(a.command), to_pay));
   CHECK_FALSE(a.to.has_value());
-  CHECK(a.undo.as<void_payment>() != nullptr);
   CHECK(r->if_rejected.empty());
 }
 
@@ -239,11 +237,9 @@ TEST_CASE("hotel book: when placed, then the room, its calendar and the payment 
   const auto room = asked(past.when(three_nights));
   CHECK(room.command.as<check_room>() != nullptr);
   CHECK(room.to == 1);
-  CHECK_FALSE(static_cast<bool>(room.undo));
   past = past.with(was_registered);
   const auto days = asked(past.when(three_nights));
   CHECK(same(as<reserve_stay>(days.command), stay_of(11, may_5, may_8)));
-  CHECK(same(as<release_stay>(days.undo), release_stay{1, 11, may_8}));
   CHECK_FALSE(days.to.has_value());  // found by the room
   past = past.with(was_reserved);
   CHECK(same(as<approve_payment>(asked(past.when(three_nights)).command), to_pay));
@@ -265,7 +261,6 @@ TEST_CASE("hotel book: given the calendar is asked, when the caller calls the bo
   c.book_id = 4711;
   const auto a = asked(at_the_desk().where("rejectOverlaps", true).when(c));
   CHECK(as<reserve_stay>(a.command).booking == 11);
-  CHECK(as<release_stay>(a.undo).booking == 11);
 }
 
 TEST_CASE("hotel book: given a booking, when canceled, then it is BookCanceled and still readable, twice is nothing") {
@@ -300,29 +295,16 @@ TEST_CASE("hotel pay: given PayCanceled, when approval is requested, then it is 
   payments::of(was_paid, was_refunded).when(to_pay).then_rejected(rejection_kind::conflict);
 }
 
-TEST_CASE("hotel pay: given a voided payment, when approval is requested, then it starts over") {
-  const auto past = payments::of(was_paid, was_voided);
-  CHECK_FALSE(past.exists());
-  CHECK(past.followed_by(only<payment_approved>(past.when(to_pay))).exists());
-}
-
-TEST_CASE("hotel pay: given PayApproved, when voided, then it is canceled and archived, when canceled, it is PayCanceled and still there") {
+TEST_CASE("hotel pay: given PayApproved, when canceled, then it is PayCanceled and still there") {
   const auto past = payments::of(was_paid);
-  const auto voided = only<payment_canceled>(past.when(void_payment{}));
-  CHECK(same(voided, was_voided));
-  CHECK_FALSE(past.followed_by(voided).exists());
-  CHECK(archived(past.followed_by(voided).state));
   const auto canceled = only<payment_canceled>(past.when(cancel_payment{}));
   CHECK(same(canceled, was_refunded));
   CHECK(past.followed_by(canceled).exists());
   CHECK(past.followed_by(canceled).state.status == pay_status::canceled);
 }
 
-TEST_CASE("hotel pay: given no payment or one already reversed, when voided or canceled, then nothing changes") {
-  for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
-    past.when(void_payment{}).then_nothing();
-    past.when(cancel_payment{}).then_nothing();
-  }
+TEST_CASE("hotel pay: given no payment or one already reversed, when canceled, then nothing changes") {
+  for (const auto& past : {payments{}, payments::of(was_paid, was_refunded)}) past.when(cancel_payment{}).then_nothing();
 }
 
 TEST_CASE("hotel alarm: given nothing, when sent, then its text begins with the prefix that is set") {
@@ -524,12 +506,11 @@ TEST_CASE("hotel: a canceled booking cancels its payment, notifies the guest, an
   CHECK(same(as<send_alarm>(all[2].command), send_alarm{11, 11, "guest 10", booking_step::canceled}));
 }
 
-TEST_CASE("hotel: the guest is notified of a canceled payment, and a voided payment causes no notification") {
+TEST_CASE("hotel: the guest is notified of a canceled payment") {
   const auto system = hotel::hotel();
   const auto all = policy_commands(system, was_refunded);
   REQUIRE(all.size() == 1);
   CHECK(same(as<send_alarm>(all[0].command), send_alarm{11, 11, "guest 10", booking_step::refunded}));
-  CHECK(policy_commands(system, was_voided).empty());
 }
 
 TEST_CASE("hotel: rooms, stays and sent notifications cause no commands") {
@@ -566,12 +547,9 @@ TEST_CASE("hotel: by default any room can be booked, its nights are sold once, a
   }
 }
 
-TEST_CASE("hotel: only a voided payment is archived") {
+TEST_CASE("hotel: no aggregate is ever archived") {
   const auto system = hotel::hotel();
-  for (const auto& c : system.contexts) CHECK(static_cast<bool>(c.archived) == (c.name == "pay"));
-  const auto refunded = payments::of(was_paid, was_refunded).state, voided = payments::of(was_paid, was_voided).state;
-  CHECK_FALSE(system.context_named("pay").archived(&refunded));
-  CHECK(system.context_named("pay").archived(&voided));
+  for (const auto& c : system.contexts) CHECK_FALSE(static_cast<bool>(c.archived));
 }
 
 TEST_CASE("hotel mypage: a booking's row follows booking and payment, in either order of the chain's events") {

@@ -429,7 +429,7 @@ def test_events_of_the_whole_flow(make_node):
     assert {k: booked[k] for k in ("id", "bookId", "roomId", "price", "hostId", "guestId", "startDate", "endDate", "status", "context")} == {
         "id": booking, "bookId": booking, "roomId": room, "price": 1000, "hostId": 10, "guestId": 3, "startDate": "2021-05-05",
         "endDate": "2021-05-08", "status": "Booked", "context": "book"}
-    assert not any(name in e for e in events for name in ("voided", "inCalendar"))
+    assert not any("inCalendar" in e for e in events)
     history = fresh.get(f"/books/{booking}/events", headers={"Accept": "application/x-ndjson"}).text.splitlines()
     assert [json.loads(line)["eventType"] for line in history] == ["Booked", "BookCanceled"]
 

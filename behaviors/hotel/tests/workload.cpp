@@ -59,7 +59,6 @@ void check_booking(std::uint64_t id, const book& s, const final_state& end, viol
   const bool canceled = s.status == book_status::canceled;
   found.expect(p.status == (canceled ? pay_status::canceled : pay_status::approved), "booking ", id, " and its payment disagree");
   found.expect(p.book_id == s.book_id && p.price == s.price, "booking ", id, " and its payment are of different stays");
-  found.expect(!p.voided, "the payment of booking ", id, " was undone");
   found.expect(s.in_calendar == std::get<bool>(end.settings.at("rejectOverlaps")), "booking ", id, " ignores the setting rejectOverlaps");
   const mypage expected{s.book_id, s.room_id, s.guest_id, s.host_id, s.price, s.start_date, s.end_date, s.status, p.status};
   found.expect(testing::same(page, expected), "mypage ", id, " does not show its booking");

@@ -56,19 +56,21 @@ TEST_CASE("preorder: given faults and failing chains, then the invariants hold f
     if (operation.verb == http::method::post) operation.body.update({{"userAddress", "Seoul"}, {"productId", 3}});
     return operation;
   };
-  int lost_replies = 0;  // the payment was recorded, and the reservation ended unpaid
-  const auto count_lost_replies = [&](const sim::final_state& end) {
+  int unpaid = 0;
+  const auto check_unpaid = [&](const sim::final_state& end) {
     std::set<std::uint64_t> paid;
     for (const auto& [id, e] : end.recorded<payment_created>()) paid.insert(id);
-    for (const auto& [id, e] : end.recorded<reservation_cancelled>())
-      if (e.unpaid && paid.contains(id)) ++lost_replies;
+    for (const auto& [id, e] : end.recorded<reservation_cancelled>()) {
+      REQUIRE(paid.contains(id) == !e.unpaid);
+      unpaid += e.unpaid ? 1 : 0;
+    }
   };
-  auto totals = simulate(workload, count_lost_replies, 100);  // few seeds lose a reply
+  auto totals = simulate(workload, check_unpaid, 100);  // few seeds lose a payment's reply
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<reservation_created>() > totals.recorded<reservation_cancelled>() + 20);
   CHECK(totals.recorded<payment_cancelled>() > 20);
-  CHECK(totals.recorded_as_undo<payment_cancelled>() > 20);
-  CHECK(lost_replies > 0);
+  CHECK(totals.failed_chains > 20);
+  CHECK(unpaid > 0);
 }
 
 }  // namespace crema::preorder::flow_test

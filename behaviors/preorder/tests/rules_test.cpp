@@ -41,9 +41,8 @@ const reservation_cancelled was_unpaid{
     {7, "Main Street 1", 3, "Phone", 900, card, "reservation_cancelled", default_time, default_time, true, true}};
 
 const pay_reservation to_pay{11, 7, 3, "Phone", 900, card};
-const payment_created was_paid{{11, 7, 3, "Phone", 900, card, payment_status::paid, default_time, default_time, false}};
-const payment_cancelled was_refunded{{11, 7, 3, "Phone", 900, card, payment_status::cancelled, default_time, later, false}};
-const payment_cancelled was_voided{{11, 7, 3, "Phone", 900, card, payment_status::cancelled, default_time, later, true}};
+const payment_created was_paid{{11, 7, 3, "Phone", 900, card, payment_status::paid, default_time, default_time}};
+const payment_cancelled was_refunded{{11, 7, 3, "Phone", 900, card, payment_status::cancelled, default_time, later}};
 
 const issue_receipt to_issue{11, 11, 7, 3, "Phone", 900, default_time};
 const receipt_created was_issued{{11, 11, 7, 3, "Phone", 900, receipt_status::issued, three_weeks_on, later, later}};
@@ -53,11 +52,10 @@ std::string digits(std::size_t n) { return std::string("123456789012345678901234
 
 }  // namespace
 
-TEST_CASE("preorder reservation: given nothing, when reserved, then it asks for the payment, undone by voiding it") {
+TEST_CASE("preorder reservation: given nothing, when reserved, then it asks for the payment") {
   const auto a = asked(reservations{}.when(a_phone));
   CHECK(same(as<pay_reservation>(a.command), to_pay));
   CHECK_FALSE(a.to.has_value());
-  CHECK(a.undo.as<void_payment>() != nullptr);
 }
 
 TEST_CASE("preorder reservation: given the payment fails, then created and cancelled are recorded anyway, and it is archived") {
@@ -130,11 +128,8 @@ TEST_CASE("preorder payment: given it is paid, when payment is requested again, 
   CHECK(same(only_answer<payment_created>(payments::of(was_paid).at(later).when(pay_reservation{11, 8, {.price = 1}, {}})), was_paid));
 }
 
-TEST_CASE("preorder payment: given it is paid, when voided or cancelled, then it is payment_cancelled and archived") {
+TEST_CASE("preorder payment: given it is paid, when cancelled, then it is payment_cancelled and archived") {
   const auto past = payments::of(was_paid).at(later);
-  const auto voided = only<payment_cancelled>(past.when(void_payment{}));
-  CHECK(same(voided, was_voided));
-  CHECK_FALSE(past.followed_by(voided).exists());
   const auto cancelled = only<payment_cancelled>(past.when(cancel_payment{}));
   CHECK(same(cancelled, was_refunded));
   CHECK_FALSE(past.followed_by(cancelled).exists());
@@ -142,19 +137,8 @@ TEST_CASE("preorder payment: given it is paid, when voided or cancelled, then it
   CHECK_FALSE(archived(past.state));
 }
 
-TEST_CASE("preorder payment: given no payment or one already reversed, when voided or cancelled, then nothing changes") {
-  for (const auto& past : {payments{}, payments::of(was_paid, was_refunded), payments::of(was_paid, was_voided)}) {
-    past.when(void_payment{}).then_nothing();
-    past.when(cancel_payment{}).then_nothing();
-  }
-}
-
-TEST_CASE("preorder payment: given a voided payment, when payment is requested, then it starts over") {
-  const auto past = payments::of(was_paid, was_voided).at(later);
-  const auto e = only<payment_created>(past.when(to_pay));
-  CHECK(e.created_at == later);
-  CHECK_FALSE(e.voided);
-  CHECK(past.followed_by(e).exists());
+TEST_CASE("preorder payment: given no payment or one already reversed, when cancelled, then nothing changes") {
+  for (const auto& past : {payments{}, payments::of(was_paid, was_refunded)}) past.when(cancel_payment{}).then_nothing();
 }
 
 TEST_CASE("preorder receipt: given nothing, when issued, then the phone is expected 21 days after the payment, not after the receipt") {
@@ -296,10 +280,9 @@ TEST_CASE("preorder: a cancelled reservation cancels its payment, and that its r
   CHECK(policy_command_names(system, was_refunded) == std::vector<std::string>{"cancel_receipt"});
 }
 
-TEST_CASE("preorder: an unpaid reservation, a voided payment and the remaining events send no commands") {
+TEST_CASE("preorder: an unpaid reservation and the remaining events send no commands") {
   const auto system = preorder::preorder();
   CHECK(policy_commands(system, was_unpaid).empty());
-  CHECK(policy_commands(system, was_voided).empty());
   CHECK(policy_commands(system, was_created).empty());
   CHECK(policy_commands(system, was_issued).empty());
   CHECK(policy_commands(system, was_withdrawn).empty());
@@ -358,7 +341,7 @@ TEST_CASE("preorder: responses omit the hidden flags") {
     for (const auto& f : type->fields) {
       if (type == &type_of<notification>()) continue;  // shared by all systems
       INFO(type->name << "." << f.name);
-      CHECK(f.hidden == (f.name == "cancelled" || f.name == "unpaid" || f.name == "voided" || f.name == sender::field_name));
+      CHECK(f.hidden == (f.name == "cancelled" || f.name == "unpaid" || f.name == sender::field_name));
     }
 }
 

@@ -373,7 +373,7 @@ def test_events_of_the_whole_flow(make_node):
     assert by_type["ReceiptCreated"]["expectedDeliveryAt"] == by_type["ReceiptCancelled"]["expectedDeliveryAt"]
     assert [by_type[f"{x}Cancelled"]["status"] for x in ("Reservation", "Payment", "Receipt")] == [
         "reservation_cancelled", "payment_cancelled", "receipt_cancelled"]
-    assert not any(name in e for e in events for name in ("voided", "unpaid", "cancelled"))
+    assert not any(name in e for e in events for name in ("unpaid", "cancelled"))
     history = fresh.get(f"/payments/{reservation}/events", headers={"Accept": "application/x-ndjson"})
     assert history.status_code == 200  # a cancelled payment is archived; its events stay readable
     assert [json.loads(line)["eventType"] for line in history.text.splitlines()] == ["PaymentCreated", "PaymentCancelled"]

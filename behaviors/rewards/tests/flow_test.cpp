@@ -22,7 +22,7 @@ const achieve_mission achievement{7, mission_status::achieved};
 
 }  // namespace
 
-TEST_CASE("rewards: given an exchange fails after its gift was recorded, when the wallet is exchanged again, then it has one gift") {
+TEST_CASE("rewards: given an exchange fails after its gift took its step, when the wallet is exchanged again, then it has one gift") {
   bool fails = true;
   test_node node(with_failing_chain<exchange_wallet>(rewards(), [&](const given&) { return fails; }));
   const auto id = node.create(achievement);
@@ -33,7 +33,7 @@ TEST_CASE("rewards: given an exchange fails after its gift was recorded, when th
   fails = false;
   node.send(id, exchange_wallet{});
   CHECK_FALSE(node.try_send(id, exchange_wallet{}).ok());
-  CHECK(node.events<gift_exchanged>().size() - node.events<gift_returned>().size() == 1);
+  CHECK(node.events<gift_exchanged>().size() == 1);
   CHECK(node.row<mypage>(id).gift_id == 1);
   CHECK(node.row<reward>(id).status == reward_status::exchanged);
   node.verify();
@@ -58,7 +58,8 @@ TEST_CASE("rewards: given faults and failing chains, then the invariants hold fo
   auto totals = simulate(workload);
   CHECK(totals.cross_shard_commands.empty());
   CHECK(totals.recorded<wallet_exchanged>() > 20);
-  CHECK(totals.recorded_as_undo<gift_returned>() > 20);
+  CHECK(totals.failed_chains > 20);
+  CHECK(totals.recorded<gift_exchanged>() == totals.recorded<wallet_exchanged>());
 }
 
 }  // namespace crema::rewards::flow_test

@@ -34,7 +34,6 @@ const reward_exchanged was_claimed{{11, 7, reward_status::exchanged}};
 const wallet_created was_created{{11, 7, wallet_status::created}};
 const wallet_exchanged was_emptied{{11, 7, wallet_status::exchanged}};
 const gift_exchanged was_handed_out{{11, gift_status::exchanged}};
-const gift_returned was_returned{{11, gift_status::exchanged}};
 
 }  // namespace
 
@@ -96,12 +95,11 @@ TEST_CASE("rewards wallet: given a wallet in either state, when created again, t
   wallets::of(was_created, was_emptied).when(create_wallet{11, 7}).then_nothing();
 }
 
-TEST_CASE("rewards wallet: given Created, when exchanged, then it asks for its own gift, undone by returning it, and records nothing yet") {
+TEST_CASE("rewards wallet: given Created, when exchanged, then it asks for its own gift, and records nothing yet") {
   const auto r = wallets::of(was_created).when(exchange_wallet{});
   const auto a = asked(r);
   CHECK(as<exchange_gift>(a.command).wallet_id == 11);
   CHECK_FALSE(a.to.has_value());
-  CHECK(a.undo.as<return_gift>() != nullptr);
   CHECK(r->if_rejected.empty());
 }
 
@@ -127,31 +125,10 @@ TEST_CASE("rewards gift: given nothing, when exchanged, then it is handed out fo
   CHECK(after.exists());
   CHECK(after.state.wallet_id == 11);
   CHECK(after.state.status == gift_status::exchanged);
-  CHECK_FALSE(archived(after.state));
 }
 
 TEST_CASE("rewards gift: given a gift, when exchanged again, then there is no second one and the first is returned") {
   CHECK(same(only_answer<gift_exchanged>(gifts::of(was_handed_out).when(exchange_gift{11})), was_handed_out));
-}
-
-TEST_CASE("rewards gift: given a gift, when returned, then it is archived") {
-  const auto e = only<gift_returned>(gifts::of(was_handed_out).when(return_gift{}));
-  CHECK(same(e, was_returned));
-  const auto after = gifts::of(was_handed_out, e);
-  CHECK_FALSE(after.exists());
-  CHECK(archived(after.state));
-}
-
-TEST_CASE("rewards gift: given no gift or a returned one, when returned, then nothing changes") {
-  gifts{}.when(return_gift{}).then_nothing();
-  gifts::of(was_handed_out, was_returned).when(return_gift{}).then_nothing();
-}
-
-TEST_CASE("rewards gift: given a returned gift, when exchanged, then it is handed out afresh") {
-  const auto past = gifts::of(was_handed_out, was_returned);
-  const auto e = only<gift_exchanged>(past.when(exchange_gift{11}));
-  CHECK(same(e, was_handed_out));
-  CHECK(past.followed_by(e).exists());
 }
 
 TEST_CASE("rewards: an achieved mission allocates the reward of its own number") {
@@ -176,18 +153,13 @@ TEST_CASE("rewards: an exchanged wallet exchanges its reward, and the remaining 
   CHECK(policy_command_names(system, was_claimed).empty());
   CHECK(policy_command_names(system, was_created).empty());
   CHECK(policy_command_names(system, was_handed_out).empty());
-  CHECK(policy_command_names(system, was_returned).empty());
   CHECK(system.notifications.empty());
   CHECK(system.settings.empty());
 }
 
-TEST_CASE("rewards: only the gift can be archived") {
+TEST_CASE("rewards: no aggregate is ever archived") {
   const auto system = rewards::rewards();
-  for (const auto& c : system.contexts) CHECK(static_cast<bool>(c.archived) == (c.name == "gift"));
-  const gift handed_out{11, gift_status::exchanged, false}, returned{11, gift_status::exchanged, true};
-  const auto& is_archived = system.context_named("gift").archived;
-  CHECK_FALSE(is_archived(&handed_out));
-  CHECK(is_archived(&returned));
+  for (const auto& c : system.contexts) CHECK_FALSE(static_cast<bool>(c.archived));
 }
 
 TEST_CASE("rewards mypage: a mission's row gathers its reward, wallet and gift as they come") {

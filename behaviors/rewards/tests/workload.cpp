@@ -56,7 +56,6 @@ void check(const final_state& end, violations& found) {
     found.expect(wallets.contains(id) && wallets.at(id).status == wallet_status::exchanged, "gift ", id, " is of no exchanged wallet");
   std::map<std::uint64_t, int> gifts, exchanges;
   for (const auto& [id, e] : end.recorded<gift_exchanged>()) ++gifts[id];
-  for (const auto& [id, e] : end.recorded<gift_returned>()) --gifts[id];
   for (const auto& [id, e] : end.recorded<wallet_exchanged>()) ++exchanges[id];
   for (const auto& [id, n] : gifts)
     found.expect(n == exchanges[id] && n <= 1, "wallet ", id, " has ", n, " gifts for ", exchanges[id], " exchanges");

@@ -51,9 +51,8 @@ void evolve(guest_quota& s, const quota_taken& e) { s.places.push_back(e); }
 
 void evolve(guest_quota& s, const quota_yielded& e) { evolve(s, compose<quota_released>(e)); }
 
-// Removes only one entry: the next order may reuse a failed order's number, and take its slot before the undo arrives.
 void evolve(guest_quota& s, const quota_released& e) {
-  if (const auto at = std::ranges::find(s.places, e.order_id, &quota_place::order_id); at != s.places.end()) s.places.erase(at);
+  std::erase_if(s.places, [&](const quota_place& p) { return p.order_id == e.order_id; });
 }
 
 }  // namespace cafe

@@ -68,8 +68,8 @@ result<outcome> decide(const order& s, const place_order& c, const given& g) {
   wanted.method = c.method.value_or(payments::has_provider(g) ? payment_method::provider : payment_method::counter);
   auto paying = wanted.method == payment_method::counter ? pay_at_counter(wanted, g) : pay_at_provider(wanted, say, g);
   if (!paying || !c.guest_digest || g.reply<quota_taken>()) return paying;
-  const order_id number{g.number()};  // the quota records a step, so it is asked only after every check has passed
-  return ask<take_quota>(number, c, language{c.language}).undone_by<release_quota>(number);
+  const order_id number{g.number()};  // asked last, so that the guest's other orders wait for this one only briefly
+  return ask<take_quota>(number, c, language{c.language});
 }
 
 }  // namespace cafe

@@ -1,5 +1,5 @@
 // The till allocates receipt and pickup numbers, and holds the open business day. It is a singleton. Orders send it durable messages and
-// never asks, so its steps are never undone and its numbers have no gaps.
+// never asks, so no order waits for it.
 //
 // A receipt counts on the clock's business day. A closing ends a report and not the date, so one day may have several.
 //

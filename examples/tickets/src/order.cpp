@@ -11,10 +11,7 @@ const money seat_price{15000, "KRW"};
 result<outcome> decide(const order&, const place_order& c, const given& g) {
   if (std::set(c.seats.begin(), c.seats.end()).size() < c.seats.size()) return rejection::invalid("seats", "Name each seat once.");
   if (g.replies.empty())
-    return ask_each(c.seats, [&](const std::string& name) {
-      const auto take = compose<take_seat>(c, seat_name{name}, order_id{g.number()});
-      return ask(take).undone_by<release_seat>(take);
-    });
+    return ask_each(c.seats, [&](const std::string& name) { return ask<take_seat>(c, seat_name{name}, order_id{g.number()}); });
   if (payments::has_provider(g) && !g.reply<payments::checkout_requested>())
     return payments::ask_for_payment(g, seat_price * std::ssize(c.seats), "Tickets", "seats");
   return record_event<order_placed>(c, status{order_status::placed}).then_after(hold_time, expire_order{});

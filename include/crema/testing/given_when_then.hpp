@@ -61,8 +61,8 @@ class [[nodiscard]] decision : public result<outcome> {
   const decision& then_nothing(call_site where = call_site()) const;
   /// Expects a rejection of this kind, with a message. If `field` is not empty, the rejection must name it.
   void then_rejected(rejection_kind kind, std::string_view field = {}, call_site where = call_site()) const;
-  /// Expects an ask with this command and this undo. Without an undo, the ask must have none.
-  const decision& then_asks(const any_record& command, const any_record& undo = value(), call_site where = call_site()) const;
+  /// Expects an ask with this command.
+  const decision& then_asks(const any_record& command, call_site where = call_site()) const;
 };
 
 /// The outcome or the rejection, one line for each event, ask, timer and call.

@@ -40,6 +40,8 @@ struct simulation_report {
   std::map<shard_id, std::uint64_t> runs_by_shards;  ///< by the number of shards
   /// By "asker -> partner": the asks that went to another shard. A placement that keeps both together would save them a commit.
   std::map<std::string, std::uint64_t> cross_shard_asks;
+  /// By "context: command": the asks that waited for a pending step of another chain. If the command declared `overlaps`, they would not.
+  std::map<std::string, std::uint64_t> conflicts;
   std::map<std::string, command_count> commands;   ///< by the command's name; each that has an HTTP verb or an action
   std::vector<std::string> events_never_recorded;  ///< rules that no run has reached
   std::map<std::string, std::uint64_t> cases;      ///< counts of the cases that external services saw: "response lost", "paid late"
@@ -47,7 +49,7 @@ struct simulation_report {
   std::uint64_t seed = 0;                          ///< the seed that failed; 0 if none did
   std::string replay;                              ///< its smallest run that still fails, for replay() or CREMA_REPLAY
   std::vector<std::string> requests;               ///< the commands of that run, each with its answer
-  std::vector<std::string> events;                 ///< that run's events, including undone steps
+  std::vector<std::string> events;                 ///< that run's events
   std::vector<std::string> services;               ///< that run's traffic with external services
 
   bool passed() const noexcept { return violations.empty(); }

@@ -54,7 +54,7 @@ class system_data {
     return typed<Row>(search(type_of<Row>(), collection, finder, arguments, where));
   }
 
-  /// The event feed, oldest first. A step whose chain failed is in it, and so is its undo.
+  /// The event feed, oldest first.
   std::vector<recorded_event<value>> events() const;
   template <record Event>
   std::vector<recorded_event<Event>> events() const {

@@ -50,19 +50,10 @@ TEST_CASE("checkout: amounts at the edges of each provider's limits") {
     CHECK(c.last.ok() == is_taken);
     const testing::decision asked = ask_for_payment(given{.settings = &c.settings}, amount, "Tea", "amt");
     if (is_taken)
-      asked.then_asks(compose<open_checkout>(price{amount}, description{"Tea"}), void_checkout{});
+      asked.then_asks(compose<open_checkout>(price{amount}, description{"Tea"}));
     else
       asked.then_rejected(rejection_kind::invalid, "amt");
   }
-}
-
-TEST_CASE("checkout: given a voided one, then its number can be used again") {
-  a_checkout c;
-  CHECK(c.tell(void_checkout{}) == "CheckoutVoided");
-  CHECK(c.tell(void_checkout{}).empty());
-  CHECK(c.tell(cancel_checkout{}).empty());
-  CHECK(c.tell(compose<open_checkout>(price{won_4500}, description{})) == "CheckoutRequested create_payment_session");
-  CHECK(c.s.reference != own_reference);
 }
 
 TEST_CASE("checkout: a payment counts once, and ends both timers") {

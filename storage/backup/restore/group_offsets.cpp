@@ -58,16 +58,19 @@ void group_offsets::take_old(const journal_record& r, shard_id in) {
     if (!one.reads(r)) continue;
     const auto p = one.partition_of(r, {in, shards_.before});
     const auto first = one.passed[p], end = one.passed[p] += r.events.size();
-    one.read_in_record = std::clamp<std::uint64_t>(one.committed[p] ? one.committed[p]->offset : 0, first, end) - first;
+    if (const auto read = std::clamp<std::uint64_t>(one.committed[p] ? one.committed[p]->offset : 0, first, end) - first; read > 0)
+      one.read_in_record[{r.subject.context, r.subject.id, r.version}] = read;
   }
 }
 
 void group_offsets::take_new(const journal_record& r, shard_id in) {
   for (auto& one : readers_) {
-    if (!one.reads(r)) continue;
+    if (!one.reads(r) || r.events.empty()) continue;
+    const auto found = one.read_in_record.extract({r.subject.context, r.subject.id, r.version});
+    const auto read = found ? found.mapped() : 0;
     auto& p = one.now[one.partition_of(r, {in, shards_.then})];
-    (p.has_unread ? one.read_again : p.offset) += one.read_in_record;
-    p.has_unread = p.has_unread || one.read_in_record < r.events.size();
+    (p.has_unread ? one.read_again : p.offset) += read;
+    p.has_unread = p.has_unread || read < r.events.size();
   }
 }
 

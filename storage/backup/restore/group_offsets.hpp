@@ -5,8 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <crema/declaration.hpp>
@@ -43,7 +45,9 @@ class group_offsets {
     std::vector<std::optional<feed::committed_offset>> committed = {};  // by old partition …
     std::vector<std::uint64_t> passed = {};                             // … and its events so far
     std::vector<new_partition> now = {};
-    std::uint64_t read_in_record = 0, read_again = 0;  // events
+    // The events read of each record that is between take_old() and take_new(), by context, number and version.
+    std::map<std::tuple<std::uint16_t, std::uint64_t, std::uint64_t>, std::uint64_t> read_in_record = {};
+    std::uint64_t read_again = 0;  // events
 
     bool reads(const journal_record& r) const noexcept {
       return !r.events.empty() && context.value_or(r.subject.context) == r.subject.context;

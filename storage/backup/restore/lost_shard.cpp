@@ -38,6 +38,27 @@ void add_lost_arrivals(transaction& tx, const data_source& from, shard_id lost, 
   }
 }
 
+// Records that replace the intents of committed chains. Their roots may have consumed their verdicts, and will not send them again.
+std::vector<std::shared_ptr<journal_record>> committed_intents(const data_source& from, shard_id lost, const snapshot& copy,
+                                                               const type_catalog& types) {
+  auto intents = read_open_records(copy, types);
+  std::erase_if(intents, [](const auto& r) { return !r->intent || !r->intent->chain; });
+  for (shard_id shard = 0; shard < from.size() && !intents.empty(); ++shard) {
+    if (shard == lost) continue;
+    journal_follower(types, intents.front()->sequence).for_each(*from[shard]->read(), [&](const record_ptr& root) {
+      for (const auto& r : intents)
+        if (root->verdict == r->intent->chain) r->root = {shard, root->sequence};
+    });
+  }
+  std::erase_if(intents, [](const auto& r) { return !r->root; });
+  std::ranges::stable_sort(intents, {}, [](const auto& r) { return r->root->sequence; });
+  for (const auto& r : intents) {
+    r->consumed = {r->open_ref()};
+    r->intent->chain.reset();
+  }
+  return intents;
+}
+
 }  // namespace
 
 void resume_lost_shard(const data_source& from, shard_id shard, store& copy, const system_declaration& system, timestamp now) {
@@ -48,8 +69,13 @@ void resume_lost_shard(const data_source& from, shard_id shard, store& copy, con
   for (merged_log log(from, first_lost - 1); const auto next = log.next();)
     if (next->shard == shard) filler->at = decode_head(next->raw.sequence, next->raw.body, types).at;
   const job_options quietly = [](const std::string&, std::uint64_t) {};
+  const auto intents = committed_intents(from, shard, *copy.read(), types);
   replay journal(copy, system, quietly, replay::onto::copy);
   journal.take({filler});
+  for (auto sequence = filler->sequence; const auto& r : intents) {
+    r->sequence = ++sequence;
+    journal.take({r});
+  }
   (void)journal.finish();
 
   const auto tx = copy.write();

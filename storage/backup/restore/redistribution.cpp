@@ -6,12 +6,12 @@
 #include <numeric>
 #include <optional>
 #include <set>
+#include <span>
 #include <tuple>
 #include <utility>
 #include <vector>
 
 #include "core/encoding/codec.hpp"
-#include "storage/backup/restore/verdicts_in_transit.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/sweep_cursor.hpp"
 #include "storage/maintenance/spill_memory.hpp"
@@ -26,21 +26,13 @@ bool has_no_subject(const journal_record& r) noexcept { return r.subject.id == 0
 
 // A timer or call. These return to their sender, which therefore needs a shard even if it has no event.
 const stored_message* returning_in(const journal_record& r) noexcept {
-  const auto at =
-      std::ranges::find_if(r.messages, [&](const stored_message& m) { return m.due_ms > 0 || (m.call && m.from == r.subject); });
-  return at == r.messages.end() ? nullptr : &*at;
-}
-
-// Makes a message of the record one that it consumes itself, and that means nothing. The other messages keep their ids.
-void blank_out(journal_record& r, std::size_t position, shard_id shard) {
-  auto& m = r.messages[position] = verdict_on({shard, 0}, r.subject.context, false);
-  m.ref.id = {r.sequence, static_cast<std::uint32_t>(position + 1)};
-  m.causation = r.sequence;
-  r.consumed.push_back(m.ref);
+  const auto& all = r.intent ? r.intent->effects : r.messages;
+  const auto at = std::ranges::find_if(all, [&](const stored_message& m) { return m.due_ms > 0 || (m.call && m.from == r.subject); });
+  return at == all.end() ? nullptr : &*at;
 }
 
 bool says_nothing(const journal_record& r) noexcept {
-  return r.events.empty() && r.messages.empty() && r.consumed.empty() && r.confirmed.empty() && r.fired.empty() && !r.held &&
+  return r.events.empty() && r.messages.empty() && r.consumed.empty() && r.partners.empty() && r.fired.empty() && !r.intent && !r.root &&
          !r.idempotency && !r.dead_lettered && r.dead_letters_removed.empty() && r.cancelled.empty() && !r.scheduled;
 }
 
@@ -98,39 +90,102 @@ class open_sweeps {
   std::map<std::pair<shard_id, message_id>, stored_message> open_;
 };
 
-// Takes the records of all shards in the order of their events, and gives them new sequences.
+// Takes the records of all shards in the order of their events, and gives each root together with the other steps of its chain. An intent
+// becomes such a step once its root commits it, so any beginning of the result has whole chains. Other intents are left out.
+class whole_chains {
+ public:
+  using chain = std::vector<journal_record>;  // the root comes first
+  explicit whole_chains(std::function<void(chain)> give) : give_(std::move(give)) {}
+
+  void take(journal_record r) {
+    const record_ref place{r.shard, r.sequence};
+    for (const auto& c : r.consumed)
+      if (c.is_open_record()) undecided_.erase({r.shard, c.id.sequence});
+    if (r.intent && r.intent->chain) return void(undecided_.emplace(place, std::move(r)));
+    if (const auto owner = owed_.extract(place)) {
+      owner.mapped()->records.push_back(std::move(r));
+      --owner.mapped()->missing;
+    } else {
+      begin_chain(std::move(r));
+    }
+    for (; !waiting_.empty() && waiting_.front().missing == 0; waiting_.pop_front()) give_(std::move(waiting_.front().records));
+  }
+
+  /// After the last record. Only data that has lost records leaves anything.
+  void finish() {
+    for (auto& c : std::exchange(waiting_, {})) give_(std::move(c.records));
+  }
+
+ private:
+  struct open_chain {
+    chain records;
+    std::size_t missing = 0;
+  };
+
+  void begin_chain(journal_record root) {
+    auto& c = waiting_.emplace_back();
+    const auto sequence = root.sequence;
+    for (const auto partners = std::exchange(c.records.emplace_back(std::move(root)).partners, {}); const auto& partner : partners) {
+      if (auto found = undecided_.extract(partner)) {
+        c.records.emplace_back(std::move(found.mapped())).intent->chain.reset();
+      } else if (partner.sequence > sequence) {
+        owed_.emplace(partner, &c);
+        ++c.missing;
+      }
+    }
+  }
+
+  const std::function<void(chain)> give_;
+  std::deque<open_chain> waiting_;
+  std::map<record_ref, open_chain*> owed_;
+  std::map<record_ref, journal_record> undecided_;
+};
+
+// Gives the records of whole_chains new sequences.
 class joined_shards {
  public:
   using result_callback = std::function<void(journal_record)>;
   joined_shards(shard_id shards, std::uint16_t partitions) : partitions_(partitions), places_(shards, memory_.resource()) {}
 
-  void take(journal_record r, shard_id from, const result_callback& give) {
+  void take(whole_chains::chain records, const result_callback& give) {
+    auto& root = records.front();
+    root.verdict.reset();
+    auto sequence = next_ + root.width();
+    for (auto& partner : std::span(records).subspan(1)) {
+      partner.root = {root.shard, root.sequence};
+      root.partners.push_back({0, std::exchange(sequence, sequence + partner.width())});
+    }
+    for (auto& r : records) take(std::move(r), give);
+  }
+
+  void take(journal_record r, const result_callback& give) {
+    const auto from = std::exchange(r.shard, 0);
     last_ = r.at;
     if (r.arrived_from) {  // it comes from there with its sender's record
       auto& sent = in_transit_[{*r.arrived_from, from, r.subject.context}];
       while (!sent.empty() && sent.front().before <= r.messages.back().first_id) sent.pop_front();
       for (const auto& m : r.messages) r.causes.push_back({*r.arrived_from, m.first_id.sequence});
     }
-    std::erase_if(r.consumed, [](const outbox_ref& c) { return destination_shard(c.where).has_value(); });
+    std::erase_if(r.consumed, [&](const outbox_ref& c) {
+      return c.is_open_record() ? !intents_.contains({from, c.id.sequence}) : destination_shard(c.where).has_value();
+    });
     if (says_nothing(r)) return;
     if (!has_no_subject(r)) r.partition = partition_of(r.subject, partitions_);
-    places_[from].push_back({r.sequence, next_, r.partition});
+    r.intent ? void(intents_[{from, r.sequence}] = next_) : places_[from].push_back({r.sequence, next_});
     r.sequence = next_;
     next_ += r.width();
-    const auto now = [&](std::uint64_t& sequence) { sequence = find(from, sequence).now; };
+    const auto now = [&](std::uint64_t& sequence) { sequence = find(from, sequence); };
 
     now(r.previous);
     now(r.causation);
     for (auto& c : r.consumed) {
-      if (!c.is_call()) c.where.partition = c.id.index == 0 ? find(from, c.id.sequence).partition : r.partition;
-      now(c.id.sequence);
+      if (!c.is_call()) c.where.partition = r.partition;
+      c.id.sequence = c.is_open_record() ? intents_.extract({from, c.id.sequence}).mapped() : find(from, c.id.sequence);
     }
-    for (auto& cause : r.causes) cause = {0, find(cause.shard, cause.sequence).now};
+    for (auto& cause : r.causes) cause = {0, find(cause.shard, cause.sequence)};
     std::erase(r.causes, record_ref{});
-    for (auto& c : r.confirmed) {
-      c.where.partition = find(from, c.id.sequence).partition;
-      now(c.id.sequence);
-    }
+    if (r.root) r.root = {0, find(r.root->shard, r.root->sequence)};
+    if (r.root == record_ref{}) r.root.reset();
     for (auto& [due, id] : r.fired) now(id.sequence);
     for (auto& timer : r.cancelled) {
       timer.ref.where = timers_.at({from, timer.ref.id});
@@ -139,10 +194,6 @@ class joined_shards {
     }
     for (auto& id : r.dead_letters_removed) now(id);
     const auto move = [&](stored_message& m) {
-      if (const auto* const v = m.payload.as<verdict>()) {  // it stays, to tell views when the step became final
-        const auto hold = find(destination_shard(m.ref.where).value_or(from), v->sequence()).now;
-        m.payload = value::of(verdict{static_cast<std::int64_t>(hold), v->discards});
-      }
       if (m.is_outbound() && destination_shard(m.ref.where)) m.first_id = m.ref.id;  // a notification keeps its id
       m.ref.where = lane_of(m, partitions_, 1);
       now(m.ref.id.sequence);
@@ -158,13 +209,11 @@ class joined_shards {
       move(m);
       if (!m.timer_name.empty()) timers_[{from, before}] = m.ref.where;
       if (!to) continue;
-      if (m.payload.as<verdict>() == nullptr) in_transit_[{from, *to, m.to.context}].push_back({before, m});
+      in_transit_[{from, *to, m.to.context}].push_back({before, m});
       r.consumed.push_back(m.ref);
     }
-    if (r.held) {
-      for (auto& m : r.held->messages) move(m);
-      r.held->asker.reset();
-    }
+    if (r.intent)
+      for (auto& m : r.intent->effects) move(m);
     if (r.dead_lettered) move(r.dead_lettered->message);
     r.arrived_from.reset();
     point_at_own_messages(r);
@@ -191,17 +240,17 @@ class joined_shards {
  private:
   struct place {
     std::uint64_t before = 0, now = 0;  // sequences
-    std::uint16_t partition = 0;
   };
   struct sent_message {
     message_id before;
     stored_message what;
   };
 
-  place find(shard_id in, std::uint64_t sequence) const {
+  // The new sequence; 0 if the record was left out.
+  std::uint64_t find(shard_id in, std::uint64_t sequence) const {
     const auto& all = places_[in];
     const auto at = std::lower_bound(all.begin(), all.end(), sequence, [](const place& p, std::uint64_t s) { return p.before < s; });
-    return at != all.end() && at->before == sequence ? *at : place{};
+    return at != all.end() && at->before == sequence ? at->now : 0;
   }
 
   const std::uint16_t partitions_;
@@ -209,6 +258,7 @@ class joined_shards {
   std::pmr::vector<std::pmr::deque<place>> places_;                                               // by shard, in order
   std::map<std::tuple<shard_id, shard_id, std::uint16_t>, std::deque<sent_message>> in_transit_;  // from, to, context
   std::pmr::map<std::pair<shard_id, message_id>, lane> timers_{memory_.resource()};               // the new lanes of those with a name
+  std::map<record_ref, std::uint64_t> intents_;                                                   // the new sequences of open ones
   std::uint64_t next_ = 1;
   timestamp last_;
 };
@@ -243,10 +293,10 @@ class divided_shards {
     const auto& context = system_.contexts[r.subject.context];
     if (is_dead_creation(r) && !context.key_of)
       remember(r.subject, context.shard_for(0, r.dead_lettered->message.payload, shards_).value_or(shard_of(r.subject, r.subject.id)));
-    if (r.events.empty() || context.parent || (!context.key_of && !context.placement_hash) || known_home(r.subject)) return;
+    if (r.decided_events().empty() || context.parent || (!context.key_of && !context.placement_hash) || known_home(r.subject)) return;
     if (!context.placement_hash) return remember(r.subject, shard_of(r.subject, crema::placement_hash(r.subject.key)));
     auto state = context.state->make();
-    fold(context, state.get(), r.events);
+    fold(context, state.get(), r.decided_events());
     const auto home = context.placement_hash(value(*context.state, std::move(state)));
     if (!home)
       throw storage_error(storage_errc::unsupported,
@@ -258,7 +308,7 @@ class divided_shards {
     note here;
     if (!has_no_subject(r)) {
       here = {static_cast<std::uint8_t>(placement_hash(r)), partition_of(r.subject, partitions_, shards_)};
-      if (!r.events.empty() || (returning_in(r) != nullptr && r.subject.key.empty())) remember(r.subject, here.home);
+      if (!r.decided_events().empty() || (returning_in(r) != nullptr && r.subject.key.empty())) remember(r.subject, here.home);
       remember_key(r, here.home);
     } else if (!r.dead_letters_removed.empty()) {
       here.home = notes_[r.dead_letters_removed.front()].home;
@@ -272,9 +322,6 @@ class divided_shards {
     for (const auto& m : r.messages) {
       waiting_.insert(m.ref.id);
       if (!m.timer_name.empty()) timers_[m.ref.id] = lane_here(m);
-      if (!r.confirmed.empty() && (m.due_ms > 0 || m.call) && m.causation < r.sequence)
-        if (const auto of_sender = notes_[m.causation].home; of_sender != everywhere && of_sender != here.home)
-          moved_[m.ref.id] = of_sender;
       if (system_.contexts[m.to.context].creates_child(m.payload.type()))
         if (const auto of_parent = known_home(m.from)) remember(m.to, beside(m.to, *of_parent));
     }
@@ -287,7 +334,9 @@ class divided_shards {
 
   void take(journal_record r, const record_consumer& give) {
     std::erase_if(r.causes, [&](const record_ref& c) { return notes_[c.sequence].home == everywhere; });
-    for (auto& cause : r.causes) cause.shard = notes_[cause.sequence].home;
+    for (auto* const refs : {&r.causes, &r.partners})
+      for (auto& ref : *refs) ref.shard = notes_.at(ref.sequence).home;
+    if (r.root) r.root->shard = notes_[r.root->sequence].home;
     if (has_no_subject(r) && !r.dead_lettered && r.dead_letters_removed.empty()) return take_without_subject(r, give);
     const auto home = notes_[r.sequence].home;
     const auto is_elsewhere = [home](std::uint8_t other) { return other != home && other != everywhere; };
@@ -295,42 +344,25 @@ class divided_shards {
     r.partition = notes_[r.sequence].partition;
     if (!is_here(r.causation)) r.causation = 0;
     for (auto& c : r.consumed)
-      if (!c.is_call()) c.where.partition = c.id.index == 0 ? notes_[c.id.sequence].partition : r.partition;
-    for (auto& c : r.confirmed) c.where.partition = notes_[c.id.sequence].partition;
+      if (!c.is_call()) c.where.partition = r.partition;
     std::erase_if(r.consumed, [&](const outbox_ref& c) {
-      if (c.id.index == 0 || !is_elsewhere(home_of(c.id))) return false;
+      if (!is_elsewhere(home_of(c.id))) return false;
       r.causes.push_back({home_of(c.id), c.id.sequence});
       return true;
     });
     for (auto& timer : r.cancelled) timer.ref.where = timers_.at(timer.ref.id);
     for (auto& m : r.messages) {
       const auto to = placement_hash(m, home);
-      m.ref.where = lane_from(home, m);
-      if (!is_here(m.causation) && !moved_.contains(m.ref.id)) m.causation = r.sequence;
+      m.ref.where = lane_here(m);
+      if (!is_here(m.causation)) m.causation = r.sequence;
       if (consumed_in_.contains(m.ref.id)) r.consumed.push_back(m.ref);
       if (to != home && waiting_.contains(m.ref.id)) m.ref.where = lane_to_shard(m.to.context, to);
     }
-    if (r.held)
-      for (auto& m : r.held->messages) m.ref.where = lane_from(home, m);
+    if (r.intent)
+      for (auto& m : r.intent->effects) m.ref.where = lane_here(m);
     if (r.dead_lettered) r.dead_lettered->message.ref.where = lane_here(r.dead_lettered->message);
-    auto parts = split_off_partners(r, home);
     point_at_own_messages(r);
     give(std::move(r), home);
-    for (auto& [shard, part] : parts) give(std::move(part), shard);
-  }
-
-  // After the last record. A chain that has not ended is undone at the start, so the steps that it has confirmed are discarded. Returns
-  // whether it has used the sequence.
-  bool finish(std::uint64_t sequence, timestamp at, const record_consumer& give) {
-    journal_record last;
-    last.sequence = sequence;
-    last.at = at;
-    record_parts parts;
-    for (const auto& [top, held] : open_holds_)
-      for (const auto& step : held.beneath)
-        part_in(parts, notes_[step.where.id.sequence].home, last, step.subject).consumed.push_back(step.where);
-    for (auto& [shard, part] : parts) give(std::move(part), shard);
-    return !parts.empty();
   }
 
   // Also of aggregates that are not made yet: they will be, beside those that have their number.
@@ -355,103 +387,19 @@ class divided_shards {
     std::uint16_t partition = 0;
   };
 
-  struct partner_step {
-    outbox_ref where;
-    address subject;
-  };
-  struct open_hold {
-    address subject;
-    std::vector<partner_step> beneath;  // steps in other shards that end with it
-  };
-  using record_parts = std::map<shard_id, journal_record>;
-
   shard_id shard_of(const address& a, std::uint64_t home) const {
     return system_.contexts[a.context].microservice.shards(shards_).of(home);
   }
   // For an aggregate that follows another one: in its own microservice.
   shard_id beside(const address& a, shard_id other) const { return system_.contexts[a.context].microservice.beside({other, shards_}); }
 
-  std::uint8_t home_of(const message_id& id) const {
-    const auto moved = moved_.find(id);
-    return moved != moved_.end() ? moved->second : notes_[id.sequence].home;
-  }
+  std::uint8_t home_of(const message_id& id) const { return notes_[id.sequence].home; }
 
-  journal_record& part_in(record_parts& parts, shard_id shard, const journal_record& whole, const address& subject) const {
-    const auto [at, is_new] = parts.try_emplace(shard);
-    auto& part = at->second;
-    if (!is_new) return part;
-    part.sequence = whole.sequence;
-    part.partition = partition_of(subject, partitions_, shards_);
-    part.at = whole.at;
-    part.subject = subject;
-    part.correlation = whole.correlation;
-    part.trace = whole.trace;
-    part.principal = whole.principal;
-    if (whole.sequence < notes_.size()) part.causes.push_back({notes_[whole.sequence].home, whole.sequence});
-    return part;
-  }
-
-  // A partner in another shard gets a part of the record that ends its chain, with the same sequence. That part confirms or discards its
-  // step, and has its timers and calls. The asker's own record gets a verdict, which it consumes itself.
-  record_parts split_off_partners(journal_record& r, shard_id home) {
-    std::vector<partner_step> kept, dropped;
-    const auto take_out = [&](std::vector<outbox_ref>& refs, std::vector<partner_step>& into) {
-      std::erase_if(refs, [&](const outbox_ref& c) {
-        auto open = c.id.index == 0 ? open_holds_.extract(c.id.sequence) : decltype(open_holds_)::node_type();
-        if (!open) return false;
-        std::ranges::move(open.mapped().beneath, std::back_inserter(into));
-        const auto shard = notes_[c.id.sequence].home;
-        if (shard == home) return false;
-        into.push_back({c, open.mapped().subject});
-        return true;
-      });
-    };
-    for (const auto& c : r.confirmed)
-      if (const auto shard = notes_[c.id.sequence].home; shard != home)
-        add_verdict(r, r.causes.emplace_back(record_ref{shard, c.id.sequence}), c.where.context);
-    take_out(r.confirmed, kept);
-    take_out(r.consumed, dropped);
-    if (r.held) open_holds_[r.sequence] = {r.subject, std::exchange(kept, {})};
-
-    record_parts parts;
-    const auto in = [&](shard_id shard, const address& subject) -> journal_record& {
-      return shard == home ? r : part_in(parts, shard, r, subject);
-    };
-    for (const auto& step : kept) in(notes_[step.where.id.sequence].home, step.subject).confirmed.push_back(step.where);
-    for (const auto& step : dropped) in(notes_[step.where.id.sequence].home, step.subject).consumed.push_back(step.where);
-    for (std::size_t i = 0; i < r.messages.size() && !parts.empty(); ++i) {
-      if (!moved_.contains(r.messages[i].ref.id)) continue;
-      const auto shard = home_of(r.messages[i].ref.id);
-      auto& part = in(shard, r.messages[i].from);
-      while (part.messages.size() < i) {
-        part.messages.emplace_back();
-        blank_out(part, part.messages.size() - 1, shard);
-      }
-      part.messages.push_back(r.messages[i]);
-      blank_out(r, i, home);
-    }
-    std::erase_if(r.cancelled, [&](const cancelled_timer& timer) {
-      const auto part = parts.find(home_of(timer.ref.id));
-      if (part != parts.end()) part->second.cancelled.push_back(timer);
-      return part != parts.end();
-    });
-    return parts;
-  }
-
-  static void add_verdict(journal_record& r, record_ref step, std::uint16_t context) {
-    auto& m = (r.held ? r.held->messages : r.messages).emplace_back(verdict_on(step, context, false));
-    m.causation = r.sequence;
-    if (r.held) return;
-    m.ref.id = {r.sequence, static_cast<std::uint32_t>(r.messages.size())};
-    r.consumed.push_back(m.ref);
-  }
-
-  // Of a record's subject. A chain records its partners' steps first.
+  // Of a record's subject.
   shard_id placement_hash(const journal_record& r) const {
     if (!r.dead_letters_removed.empty() && r.events.empty()) return notes_[r.dead_letters_removed.front()].home;
     if (const auto known = known_home(r.subject)) return *known;
-    if (!r.confirmed.empty())
-      return (r.subject.key.empty() ? family_home(r.subject) : std::nullopt).value_or(beside(r.subject, home_of(r.confirmed.front().id)));
+    if (!r.consumed.empty() && r.consumed.front().is_open_record()) return home_of(r.consumed.front().id);
     const auto by_number = shard_of(r.subject, r.subject.id);
     if (r.dead_lettered) return placement_hash(r.dead_lettered->message, by_number);  // it is replayed in its own shard
     if (const auto* const m = returning_in(r); m != nullptr && !r.subject.key.empty()) return home_by_key(*m);
@@ -468,7 +416,7 @@ class divided_shards {
 
   // Of its receiver.
   shard_id placement_hash(const stored_message& m, shard_id sender) const {
-    if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || m.ref.is_call() || m.payload.as<verdict>() != nullptr) return sender;
+    if (m.due_ms > 0 || !m.timer_name.empty() || m.sweep_cursor || m.ref.is_call()) return sender;
     if (const auto known = family_home(m.to)) return *known;
     return system_.contexts[m.to.context].shard_for(m.to.id, m.payload, shards_).value_or(beside(m.to, sender));
   }
@@ -515,12 +463,6 @@ class divided_shards {
   }
 
   lane lane_here(const stored_message& m) const { return lane_of(m, partitions_, shards_); }
-  // The lane of a verdict tells the shard of its hold.
-  lane lane_from(shard_id home, const stored_message& m) const {
-    const auto* const v = m.payload.as<verdict>();
-    const auto of_hold = v != nullptr && v->hold != 0 ? notes_[v->sequence()].home : home;
-    return of_hold != home ? lane_to_shard(m.to.context, of_hold) : lane_here(m);
-  }
 
   // Splits the record by shard: each gets what was consumed there, and the messages to its aggregates. These are no longer in transit, so
   // later messages of their sender cannot overtake them.
@@ -560,8 +502,6 @@ class divided_shards {
   std::pmr::map<message_id, lane> timers_{memory_.resource()};           // the new lanes of those with a name
   std::pmr::set<message_id> waiting_{memory_.resource()};                // messages that are not consumed …
   std::pmr::map<message_id, shard_id> consumed_in_{memory_.resource()};  // … or are, in another shard
-  std::pmr::map<message_id, std::uint8_t> moved_{memory_.resource()};    // timers and calls of a partner in another shard
-  std::map<std::uint64_t, open_hold> open_holds_;                        // by sequence
 };
 
 }  // namespace
@@ -579,18 +519,14 @@ restored_placement redistribute(const system_declaration& system, shard_change s
     };
     sweeps = {};
     joined_shards joined(shards.before, partitions);
-    const auto pass_on = [&](journal_record r, shard_id from) {
-      sweeps.take_out(r, from);
-      shards.before == 1 && !shards.keys_change ? noting_end(std::move(r)) : joined.take(std::move(r), from, noting_end);
-    };
-    verdicts_in_transit verdicts;
+    whole_chains chains([&](whole_chains::chain c) { joined.take(std::move(c), noting_end); });
     read(
         [&](journal_record r, shard_id from) {
-          if (shards.before > 1) verdicts.take(r, from);
-          pass_on(std::move(r), from);
+          sweeps.take_out(r, r.shard = from);
+          shards.before == 1 && !shards.keys_change ? noting_end(std::move(r)) : chains.take(std::move(r));
         },
         is_last);
-    verdicts.finish(pass_on);
+    chains.finish();
     joined.finish(noting_end);
   };
   const auto write_sweeps = [&] {
@@ -606,7 +542,6 @@ restored_placement redistribute(const system_declaration& system, shard_change s
   read_as_one(false, [&](const journal_record& r) { divided.place(r); });
   read_as_one(false, [&](const journal_record& r) { divided.look(r); });
   read_as_one(true, [&](journal_record r) { divided.take(std::move(r), write); });
-  if (divided.finish(end, last_time, write)) ++end;
   write_sweeps();
   return divided.shard_maps();
 }

@@ -7,6 +7,7 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -107,16 +108,23 @@ std::uint64_t checked_offset(const data_source& from, std::uint64_t offset) {
   throw_format_error(asked + " is not an event of this journal: offsets are from 1 to " + std::to_string(last) + hint);
 }
 
-// An earlier restore may have divided one record among shards. Its parts have the same sequence, and end a chain only together.
-std::uint64_t with_whole_record(const data_source& from, const type_catalog& types, std::uint64_t offset) {
-  const auto sequence = offset / from.size();
-  const auto is_part = [&](const store* s) {
-    try {
-      const auto r = read_record(*s->read(), sequence, types);
-      return r && std::ranges::count(r->causes, sequence, &record_ref::sequence) > 0;
-    } catch (const std::runtime_error&) { return false; }  // behind the target, the journal may be damaged
-  };
-  return from.size() > 1 && std::ranges::any_of(from, is_part) ? (sequence + 1) * from.size() - 1 : offset;
+// The offsets of the steps that follow the target, and whose roots do not. A chain is restored whole. Its records follow each other, so
+// the last one of some shard before the target belongs to it.
+std::set<std::uint64_t> steps_beyond(const data_source& from, const type_catalog& types, std::uint64_t target) {
+  std::set<std::uint64_t> offsets;
+  for (shard_id shard = 0; shard < from.size() && shard < target; ++shard) {
+    const auto now = from[shard]->read();
+    const auto sequence = (target - shard) / from.size();
+    journal_reader log(*now, sequence);
+    const auto raw = log.next();
+    if (!raw || raw->sequence > sequence || !raw->intact()) continue;
+    auto r = std::make_shared<journal_record>(decode_body(raw->sequence, raw->partition, raw->body, types));
+    if (r->root) r = read_record(*from[r->root->shard]->read(), r->root->sequence, types);
+    for (const auto& partner : r ? r->partners : std::vector<record_ref>())
+      if (const auto offset = partner.sequence * from.size() + partner.shard; offset > target && partner.sequence > r->sequence)
+        offsets.insert(offset);
+  }
+  return offsets;
 }
 
 void check_empty(const store& to) {
@@ -155,16 +163,20 @@ bool keep_notification_ids(journal_record& r, const history_list& histories) {
 // One pass over the records up to the target: follows their chains of checksums, and counts them.
 class checked_log {
  public:
-  checked_log(const data_source& from, const restore_target& upto, const job_options& job, const std::string& doing)
+  checked_log(const data_source& from, const type_catalog& types, const restore_target& upto, const job_options& job,
+              const std::string& doing)
       : upto_(upto),
+        owed_(upto.sequence ? steps_beyond(from, types, *upto.sequence) : std::set<std::uint64_t>()),
         partitions_(partitions_of(*from.front())),
         checksums_(from.size()),
         log_(from),
         progress_(job, doing, upto.sequence ? *upto.sequence + 1 : log_.end_offset()) {}
 
   std::optional<merged_log::entry> next() {
-    const auto next = log_.next();
-    if (!next || (upto_.sequence && log_.offset_of(*next) > *upto_.sequence)) return std::nullopt;
+    auto next = log_.next();
+    for (; next && upto_.sequence && log_.offset_of(*next) > *upto_.sequence && owed_.erase(log_.offset_of(*next)) == 0; next = log_.next())
+      if (owed_.empty()) return std::nullopt;
+    if (!next) return std::nullopt;
     const auto& [shard, raw] = *next;
     if (raw.partition >= partitions_) refuse_record(raw.sequence, "belongs to an unknown partition");
     if (!raw.intact() || raw.previous_checksum != checksums_[shard])
@@ -190,6 +202,7 @@ class checked_log {
 
  private:
   const restore_target& upto_;
+  std::set<std::uint64_t> owed_;  // see steps_beyond()
   const std::uint16_t partitions_;
   std::vector<std::uint64_t> checksums_;  // of the last record, by shard
   merged_log log_;
@@ -235,6 +248,24 @@ omitted_events events_behind_cut(const data_source& from, const type_catalog& ty
   return events;
 }
 
+// The sequence that all shards have reached may lie within a chain. That shard is then read up to the chain's last step.
+data_source cut_between_chains(data_source from, const system_declaration& system) {
+  check_source(from, system);
+  if (!from.cut.ends.empty() || from.size() == 1) return from;
+  const auto types = system.catalog();
+  const auto common = merged_log(from).end_of(0);
+  for (shard_id shard = 0; shard < from.size(); ++shard) {
+    auto& end = from.cut.ends.emplace_back(common);
+    journal_follower(types, common).scan(*from[shard]->read(), [&](const raw_record& raw) {
+      const auto r = raw.intact() ? decode_body(raw.sequence, raw.partition, raw.body, types) : journal_record{};
+      if (!r.root || r.root->shard != shard || r.root->sequence >= common) return false;
+      end = r.sequence + 1;
+      return true;
+    });
+  }
+  return from;
+}
+
 // All of a restore but the writing of records, so that a dry run reports the same.
 class conversion {
  public:
@@ -242,8 +273,7 @@ class conversion {
   using writer = std::function<void(batched_record)>;
 
   conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
-      : from_(from), system_(system), upto_(upto), job_(job) {
-    check_source(from, system);
+      : from_(cut_between_chains(from, system)), system_(system), upto_(upto), job_(job) {
     const auto last = from.back()->read();  // the first may be the coordination shard, which has no schema
     change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*last, system) || has_split_changed(*last, system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
@@ -277,7 +307,7 @@ class conversion {
 
   /// In place of run(), for records that are copied as they are. It decodes only their heads.
   restore_report check(const std::string& doing) {
-    checked_log log(from_, upto_, job_, doing);
+    checked_log log(from_, types_, upto_, job_, doing);
     for (journal_record r; const auto next = log.next();) {
       const auto head = decode_head(next->raw.sequence, next->raw.body, types_);
       r.sequence = head.sequence;
@@ -351,7 +381,7 @@ class conversion {
   }
 
   restore_report walk(const std::string& doing, const writer& visit) const {
-    checked_log log(from_, upto_, job_, doing);
+    checked_log log(from_, types_, upto_, job_, doing);
     const auto next = [&] { return log.next(); };
     decode_records(types_, job_, next, [&](const std::shared_ptr<record_batch>& batch) {
       for (auto& one : *batch) {
@@ -362,10 +392,12 @@ class conversion {
     return log.report(system_);
   }
 
-  // A sender consumes a message at a later sequence than its receiver records it. A receiver drops what it has already.
+  // A sender consumes a message or a verdict at a later sequence than its receiver records it. A receiver drops what it has already.
   bool may_be_lost(const outbox_ref& consumed, const journal_record& by) const {
+    if (from_.cut.ends.empty()) return false;
+    if (consumed.is_open_record()) return by.skips() && by.sequence >= std::ranges::min(from_.cut.ends);
     const auto to = destination_shard(consumed.where);
-    return to && !from_.cut.ends.empty() && by.sequence >= from_.cut.ends.at(*to) && consumed.id.sequence != by.sequence;
+    return to && by.sequence >= from_.cut.ends.at(*to) && consumed.id.sequence != by.sequence;
   }
 
   void read(const std::string& doing, bool is_last, const writer& take) {
@@ -401,7 +433,7 @@ class conversion {
     if (change_.before > 1) all.emplace_back("the order of existing rows: lists may show them by number instead of by time");
   }
 
-  const data_source& from_;
+  const data_source from_;
   const system_declaration& system_;
   const restore_target& upto_;
   const job_options& job_;
@@ -463,7 +495,7 @@ restore_target resolve_target(const data_source& from, const system_declaration&
                               timestamp complete_until) {
   if (!target.sequence && !target.time) return {};
   for (const auto* const s : from) (void)catalog_of_source(*s->read(), system);
-  if (target.sequence) return {with_whole_record(from, system.catalog(), checked_offset(from, *target.sequence)), {}};
+  if (target.sequence) return {checked_offset(from, *target.sequence), {}};
   return {end_by_time(from, system, *target.time, now, complete_until), {}};
 }
 

@@ -38,7 +38,7 @@ restore_report plan_restore(const data_source& from, const system_declaration& s
                             const job_options& job = progress_to_stderr, shard_id shards = 0);
 
 /// Replays the journal of `from` into the empty `to`, up to a target from resolve_target. The shard count may differ (redistribution.hpp).
-/// Chains left unfinished at the target are undone at the next start. The restored data begin a new history with the random id
+/// A chain whose root lies beyond the target leaves no step. The restored data begin a new history with the random id
 /// `new_history`. Calls to external services stay paused until something recorded after
 /// `now` resumes them (restore_marks.hpp).
 /// Throws storage_error: format (`to` is not empty, `from` belongs to another system or lacks a shard),

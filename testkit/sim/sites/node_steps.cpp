@@ -26,7 +26,7 @@ std::string why_not_converged(testing::virtual_node& n) {
   const auto now = n.disk()->read();
   if (const auto left = now->count(storage::table::outbox); left > 0) return std::to_string(left) + " messages in the outbox";
   if (const auto left = now->count(storage::table::timers); left > 0) return std::to_string(left).append(timers_wait);
-  if (s.dispatcher.compensations() != 0) return std::to_string(s.dispatcher.compensations()) + " compensations under way";
+  if (const auto left = s.transactions.holds().size(); left > 0) return std::to_string(left) + " pending steps";
   if (s.requests.in_flight != 0) return std::to_string(s.requests.in_flight) + " requests in flight";
   for (const auto& c : n.system().contexts) {
     const auto& at = s.contexts[c.index];

@@ -359,6 +359,12 @@ TEST_CASE("cli: actors as a table, with what waits for each context, and each st
   CHECK_THAT(none.request(), Catch::Matchers::StartsWith("GET /actuator/actors?context=drink "));
 }
 
+TEST_CASE("cli: an actor that waits is shown with the chain that holds it") {
+  canned_node node("200 OK", R"({"more": 0, "contexts": [], "stuck": [], "actors": [
+    {"aggregate": "sale/7", "state": "waiting", "heldBy": "order/12", "mailbox": 0, "oldestAgeMs": 0, "restarts": 0}]})");
+  CHECK_THAT(crema({"actors", "--url", node.url()}).out, Contains("sale/7  waiting for order/12"));
+}
+
 TEST_CASE("cli: one actor is shown with its mailbox, and with the way to its state and trace") {
   canned_node node("200 OK", R"({"more": 0, "contexts": [], "stuck": [], "actors": [
     {"aggregate": "drink/17", "state": "queued", "mailbox": 3, "oldestAgeMs": 2000, "restarts": 0, "messages": [
@@ -511,16 +517,6 @@ TEST_CASE("cli: events are printed one per line, without terminal control charac
   CHECK_THAT(asked.request(), Contains("GET /events?from=00000000000feed1-8 HTTP/1.1"));
 }
 
-TEST_CASE("cli: failing undos are listed under their context") {
-  canned_node node("200 OK", R"({"name": "root", "strategy": "one_for_one", "intensity": 10, "periodMs": 10000, "children": [
-    {"name": "payment", "state": "running", "undos": [{"aggregate": "payment/11", "undo": "void_payment", "tries": 7,
-     "since": "2021-01-19T13:01:59Z", "nextTryInMs": 3200, "lastError": "it threw"}]}]})");
-  CHECK_THAT(
-      crema({"supervisors", "--url", node.url()}).out,
-      Contains("└─ payment  running\n   ! undo of payment/11 (void_payment) failed 7 times, open since 2021-01-19T13:01:59Z, next try in "
-               "3.2 s: it threw\n"));
-}
-
 TEST_CASE("cli: pending messages are grouped by reason, with advice for the first") {
   canned_node node("200 OK", R"({"more": 11900, "messages": [
     {"id": "1-1", "from": "payment/1", "to": "drink/1", "message": "make_drink",
@@ -545,20 +541,21 @@ TEST_CASE("cli: pending messages are grouped by reason, with advice for the firs
   CHECK(crema({"outbox", "--url", none.url()}).out == "No messages are waiting. Failed messages: crema deadletters list\n");
 }
 
-TEST_CASE("cli: pending steps are grouped by reason, with their callers") {
+TEST_CASE("cli: pending steps are grouped by reason, with their chains and waiters") {
   const std::string body = R"({"more": 0, "holds": [
-    {"aggregate": "payment/11", "asker": "order/11", "undo": "void_payment", "state": "context stopped", "since": "2021-01-19T13:01:59.000Z"},
-    {"aggregate": "sale/7", "asker": "payment/12", "state": "caller in progress", "since": "2021-01-19T13:02:00.000Z"}]})";
+    {"aggregate": "payment/11", "root": "order/11", "rootShard": 2, "state": "waiting for another shard", "waiting": 3,
+     "oldestWaiter": "order/14", "since": "2021-01-19T13:01:59.000Z"},
+    {"aggregate": "sale/7", "root": "order/12", "state": "chain in progress", "waiting": 0, "since": "2021-01-19T13:02:00.000Z"}]})";
   canned_node node("200 OK", body);
   const auto r = crema({"holds", "--url", node.url()});
   CHECK_THAT(node.request(), Contains("GET /actuator/holds HTTP/1.1"));
   CHECK(r.out ==
-        "payment is stopped; start it: crema context start payment\n"
-        "  2021-01-19 13:01:59  payment/11 for order/11, undone by void_payment\n"
-        "waits for its caller, which is still in progress\n"
-        "  2021-01-19 13:02:00  sale/7 for payment/12\n"
+        "waits for the verdict of its chain's root in shard 2\n"
+        "  2021-01-19 13:01:59  payment/11 held by order/11; 3 messages wait, the oldest chain is that of order/14\n"
+        "held by a chain that is still in progress\n"
+        "  2021-01-19 13:02:00  sale/7 held by order/12\n"
         "\n"
-        "Trace the first entry: crema trace payment/11\n");
+        "Check again in a minute: entries that remain are stuck. Trace the first entry: crema trace payment/11\n");
   canned_node json("200 OK", body);
   CHECK(nlohmann::json::parse(crema({"holds", "--json", "--url", json.url()}).out)["holds"].size() == 2);
   canned_node other("200 OK", "[]");

@@ -82,9 +82,9 @@ TEST_CASE("tls: given a handshake that hangs, then the time-out ends it") {
   boost::asio::ip::tcp::acceptor nobody(io, {boost::asio::ip::address_v4::loopback(), 0});  // the kernel accepts, but nothing responds
   const auto url = "https://127.0.0.1:" + std::to_string(nobody.local_endpoint().port()) + "/";
   const auto began = std::chrono::steady_clock::now();
-  CHECK(post_to(url, "", milliseconds(100)).failure_reason == "timed out while performing the TLS handshake");
+  CHECK(post_to(url, "", milliseconds(500)).failure_reason == "timed out while performing the TLS handshake");
   const auto took = std::chrono::steady_clock::now() - began;
-  CHECK(took >= milliseconds(100));
+  CHECK(took >= milliseconds(500));
   CHECK(took < patience);
 }
 

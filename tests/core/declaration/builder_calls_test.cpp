@@ -107,6 +107,8 @@ const std::vector<method> methods{
      EFFECT(std::ranges::any_of(b.s.policies, [&](const auto& p) {
        return p.command == &type_of<place>() && p.commands_for(&b.event, {})[0].to == std::uint64_t(n);
      }))},
+    {"", CALL(n == 1 ? d.wallets.overlaps<credit>() : d.wallets.overlaps<debit>()),
+     EFFECT(b.wallets.may_overlap(n == 1 ? type_of<credit>() : type_of<debit>()) && !b.wallets.may_overlap(type_of<expire>()))},
     {"", CALL(d.shipping.fails_fast().only_reads()), EFFECT(b.shipping.fails_fast && b.shipping.only_reads)},
     {"", CALL(d.nightly.also_after_restore()), EFFECT(b.s.schedules[0].fires_after_restore)},
 
@@ -151,6 +153,7 @@ const std::vector<method> methods{
     {"'amend' is declared twice", CALL(d.orders.handles<amend>())},
     {"'open_wallet' in keyed_by twice", CALL(d.wallets.keyed_by<open_wallet>(always("other")))},
     {"'place' in keyed_by, but does not handle it", CALL(d.wallets.keyed_by<place>(always("other")))},
+    {"'wallet' lets 'place' overlap, but does not handle it", CALL(d.wallets.overlaps<place>())},
     {"no key for 'expire', told whenever", CALL(d.s.whenever<placed>().tell<expire>())},
     {"no key for 'expire', which 'order' asks for", CALL(d.orders.asks<expire>())},
     {"no key for 'expire', which on_create sends", CALL(d.wallets.on_create<expire>())},

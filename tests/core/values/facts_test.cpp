@@ -27,14 +27,18 @@ struct note {
   std::string note{};
   static field_list fields() { return {field<&note::note>("note")}; }
 };
+struct reserved {
+  bool reserved = false;
+  static field_list fields() { return {field<&reserved::reserved>("reserved").hide()}; }
+};
 enum class seat_status { free, taken };
 constexpr auto texts(seat_status) { return one_of("Free", "Taken"); }
 
 using seat_facts = facts<table, guest, status<seat_status>>;
-struct seated : event<"Seated", seat_facts, voided> {};
+struct seated : event<"Seated", seat_facts, reserved> {};
 struct moved : event<"Moved", table> {};
 struct swept : event<"Swept", note> {};
-struct seat : state<"seat", seat_facts, voided> {};
+struct seat : state<"seat", seat_facts, reserved> {};
 struct page : row<"page", hidden<note>, seat_facts> {};
 struct bench : state<"bench", seat_facts> {};
 [[maybe_unused]] void evolve(bench&, const seat_facts&) {}
@@ -52,7 +56,7 @@ std::vector<std::string> names(const field_list& list) {
 
 TEST_CASE("facts: given parts of one field, of several and of facts, then a record lists their fields in their order") {
   CHECK(type_of<seated>().name == "Seated");
-  CHECK(names(seated::fields()) == std::vector<std::string>{"table", "name", "age", "status", "voided (hidden)"});
+  CHECK(names(seated::fields()) == std::vector<std::string>{"table", "name", "age", "status", "reserved (hidden)"});
   CHECK(names(page::fields()) == std::vector<std::string>{"note (hidden)", "table", "name", "age", "status"});
   CHECK(named<"none">::fields().empty());
 }
@@ -102,11 +106,6 @@ TEST_CASE("evolve: an overload for the shared part of several events is not acce
   CHECK(evolves_by_a_part<bench, seated>);
   CHECK_FALSE(evolves_by_a_part<seat, seated>);
   CHECK_FALSE(evolves_by_a_part<bench, moved>);
-}
-
-TEST_CASE("archived: a state that can be voided is archived once it is voided") {
-  CHECK_FALSE(archived(seat{}));
-  CHECK(archived(compose<seat>(seat{}, voided{true})));
 }
 
 TEST_CASE("record_once: given an aggregate, when it comes to a status, then that is recorded the first time only") {

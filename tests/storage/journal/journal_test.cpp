@@ -73,26 +73,32 @@ TEST_CASE("log: given a message put and consumed in one batch, then the outbox n
   CHECK(parse_outbox_key(c->key(), the_types()) == put->messages[1].ref);
 }
 
-TEST_CASE("log: given a hold put in one batch and confirmed in a later one, then it waits on disk in between") {
+TEST_CASE("log: an intent and a verdict are open until a later record consumes them") {
   auto disk = make_memory_store();
   hand h(*disk);
-  auto asked = hand::step(cups, 1, {made("010", 1)});
-  asked.held = hold_of(1, {message_to(2, 9)});
-  const auto held = h.write(std::move(asked));
-  REQUIRE(count(*disk, table::outbox) == 1);
-  const auto stored = std::string(*disk->read()->get(table::outbox, outbox_key(held->hold_ref(), the_types())));
-  CHECK(stored.front() == '\1');
-  const auto back = decode_hold(std::string_view(stored).substr(1), the_system().catalog());
-  CHECK(back.undo.as<fill_cup>() != nullptr);
-  REQUIRE(back.messages.size() == 1);
-  CHECK(back.messages[0].causation == held->sequence);
+  const auto open_sequences = [&] {
+    std::vector<std::uint64_t> all;
+    for (const auto& r : read_open_records(*disk->read(), the_types())) all.push_back(r->sequence);
+    return all;
+  };
+  const auto pending = h.write(intent_of(3, {made("010", 1)}));
+  auto root = hand::step(cups, 1, {made("020", 1)});
+  root.verdict = chain_id{0, 1, 7};
+  root.messages = {message_to(2, 9)};
+  const auto decided = h.write(std::move(root));
+  CHECK(open_sequences() == id_list{1, 2});
+  CHECK(count(*disk, table::outbox) == 3);
+  CHECK(count(*disk, table::state) == 1);  // an intent leaves no row
 
-  auto confirming = hand::step(cups, 3, {made("030", 1)});
-  confirming.confirmed = {held->hold_ref()};
-  confirming.messages = held->held->messages;
-  const auto last = h.write(std::move(confirming));
-  REQUIRE(count(*disk, table::outbox) == 1);  // the hold is removed; its message now belongs to the caller
-  CHECK(disk->read()->get(table::outbox, outbox_key(last->messages[0].ref, the_types())));
+  h.write(ending(*pending, record_ref{1, 1}));
+  CHECK(open_sequences() == id_list{2});
+  CHECK(count(*disk, table::state) == 2);
+
+  journal_record confirmed;
+  confirmed.consumed = {decided->open_ref()};
+  h.write(std::move(confirmed));
+  CHECK(open_sequences().empty());
+  CHECK(count(*disk, table::outbox) == 1);  // the message
 }
 
 TEST_CASE("log: given a timer, when it fires, then it leaves the timers and its message is in the outbox") {

@@ -57,7 +57,6 @@ void check_same(const stored_message& a, const stored_message& b) {
   CHECK(a.correlation == b.correlation);
   CHECK(same(a.trace, b.trace));
   CHECK(a.principal == b.principal);
-  CHECK(a.compensating == b.compensating);
   CHECK(a.due_ms == b.due_ms);
   CHECK(a.first_id == b.first_id);
   CHECK(a.first_history == b.first_history);
@@ -84,7 +83,6 @@ std::vector<stored_message> messages_that_differ() {
         m.first_history = 0x0123456789abcdef;
       },
       [](stored_message& m) { m.principal = principal(principal_kind::device, "3", "Tablet"); },
-      [](stored_message& m) { m.compensating = true; },
       [](stored_message& m) { m.due_ms = 123'456; },
       [](stored_message& m) {
         m.ref.where = {desk, call_partition};
@@ -117,19 +115,40 @@ TEST_CASE("record: messages that differ from their record survive a round trip, 
   }
 }
 
-TEST_CASE("record: a hold with messages survives a round trip, within a record and alone") {
+TEST_CASE("record: an intent survives a round trip, with or without its chain and its command") {
+  const auto chain = GENERATE(std::optional<chain_id>(), std::optional(chain_id{3, 400, 5000}));
+  const bool overlaps = GENERATE(false, true);
   auto r = cup_1_with({});
-  r.held = hold{
-      r.subject, {tallies, 3, "a key"}, trace_of(1, 5), value::of(fill_cup{-5}), messages_that_differ(), principal(principal_kind::guest)};
-  for (const auto& held : {*back(r).held, decode_hold(encode_hold(*r.held, the_types()), the_system().catalog())}) {
-    CHECK(held.subject == r.held->subject);
-    CHECK(held.correlation == r.held->correlation);
-    CHECK(same(held.trace, r.held->trace));
-    CHECK(held.principal == r.held->principal);
-    CHECK(held.undo.as<fill_cup>()->qty == -5);
-    REQUIRE(held.messages.size() == r.held->messages.size());
-    for (std::size_t i = 0; i < held.messages.size(); ++i) check_same(r.held->messages[i], held.messages[i]);
-  }
+  r.events.clear();
+  r.intent =
+      intent{chain, {tallies, 3, {}}, {3, 77}, overlaps ? value::of(fill_cup{5}) : value(), {filled(5), broken()}, messages_that_differ()};
+  const auto b = back(r);
+  REQUIRE(b.is_open());
+  CHECK(b.events.empty());
+  CHECK(b.messages.empty());
+  CHECK(b.intent->chain == chain);
+  CHECK(b.intent->root == r.intent->root);
+  CHECK(b.intent->reservation == r.intent->reservation);
+  CHECK((b.intent->command.as<fill_cup>() != nullptr) == overlaps);
+  REQUIRE(b.intent->events.size() == 2);
+  CHECK(b.intent->events[0].as<cup_filled>()->qty == 5);
+  REQUIRE(b.intent->effects.size() == r.intent->effects.size());
+  for (std::size_t i = 0; i < b.intent->effects.size(); ++i) check_same(r.intent->effects[i], b.intent->effects[i]);
+  CHECK(decode_head(7, encode_body(r, the_types()), the_types()).events == 0);  // so no feed shows it
+}
+
+TEST_CASE("record: the links between a root and its partners survive a round trip") {
+  auto root = cup_1_with({}), partner = cup_1_with({});
+  root.partners = {{0, 8}, {63, 5}};
+  root.verdict = chain_id{0, 400, 5000};
+  partner.root = record_ref{2, 7};
+  partner.asker_span = 0xf123456789abcdef;
+  CHECK(back(root).partners == root.partners);
+  CHECK(back(root).verdict == root.verdict);
+  CHECK_FALSE(back(root).is_asked());
+  CHECK(back(partner).root == partner.root);
+  CHECK(back(partner).asker_span == partner.asker_span);
+  CHECK_FALSE(back(partner).is_open());
 }
 
 TEST_CASE("record: a record of another aggregate's conversation, or without a trace, survives a round trip") {
@@ -137,13 +156,11 @@ TEST_CASE("record: a record of another aggregate's conversation, or without a tr
   r.correlation = {tallies, 9, "a key"};
   r.trace = {};
   r.trace.sampled = false;
-  r.compensating = true;
   r.principal = principal(principal_kind::user, "kim");
   const auto b = back(r);
   CHECK(b.principal == r.principal);
   CHECK(b.correlation == r.correlation);
   CHECK(same(b.trace, r.trace));
-  CHECK(b.compensating);
   CHECK(b.at == r.at);
 }
 

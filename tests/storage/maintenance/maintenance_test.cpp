@@ -18,8 +18,8 @@ namespace {
 
 const progress_handler quiet = [](const std::string&, std::uint64_t) {};
 
-// Writes each kind of data: made, filled and broken cups; a keyed tally; a consumed and a pending message; a timer; a pending and a
-// confirmed hold; a dead letter; idempotency keys, one of them on a record without events.
+// Writes each kind of data: made, filled and broken cups; a keyed tally; a consumed and a pending message; a timer; a committed and
+// a pending intent; a dead letter; idempotency keys, one of them on a record without events.
 void play(
     hand& h, const std::function<void()>& after_each = [] {}) {
   const auto write = [&](journal_record r) {
@@ -36,18 +36,14 @@ void play(
   second.consumed = {put->messages[0].ref};
   write(std::move(second));
 
-  auto asked = hand::step(cups, 3, {made("010", 7)});
-  asked.held = hold_of(3, {message_to(1, 4)});
-  const auto held = write(std::move(asked));
+  const auto asked = write(intent_of(3, {made("010", 7)}));
 
-  auto confirming = hand::step(tallies, 7, {value::of(tallied{"may", 7})}, "may");
-  confirming.confirmed = {held->hold_ref()};
-  confirming.messages = held->held->messages;
-  write(std::move(confirming));
+  auto told = hand::step(tallies, 7, {value::of(tallied{"may", 7})}, "may");
+  told.messages = {message_to(1, 4)};
+  write(std::move(told));
 
-  auto pending = hand::step(cups, 5, {made("050", 1)});
-  pending.held = hold_of(5);
-  write(std::move(pending));
+  write(ending(*asked, record_ref{0, asked->sequence + 1}));
+  write(intent_of(5, {made("050", 1)}));
 
   auto again = hand::step(cups, 1, {});
   again.idempotency = key_of(2);
@@ -500,10 +496,10 @@ TEST_CASE("verify: a consistent journal and its derived data pass, are counted, 
   const auto report = verify(*p.disk, the_system(), quiet);
   INFO(all_of(report));
   CHECK(report.faults.empty());
-  CHECK(report.records == 10);
-  CHECK(report.events == 8);
-  CHECK(report.aggregates == 5);
-  CHECK(report.rows == 5);
+  CHECK(report.records == 11);
+  CHECK(report.events == 7);
+  CHECK(report.aggregates == 4);
+  CHECK(report.rows == 4);
   CHECK(report.outbox_entries == 3);
   CHECK(report.timers == 1);
   CHECK(report.idempotency_keys == 2);
@@ -588,6 +584,16 @@ TEST_CASE("verify: a message that was consumed twice, or never sent, is a fault"
   CHECK(all_of(verify(*p.disk, the_system(), quiet)).find("completes message 1-1, which was not outstanding") != std::string::npos);
 }
 
+TEST_CASE("verify: a root without the step of its partner is a fault") {
+  played p;
+  p.writer.write_chain(hand::step(cups, 1, {filled(1)}), {hand::step(cups, 3, {filled(1)})});
+  CHECK(all_of(verify(*p.disk, the_system(), quiet)).empty());
+  auto root = hand::step(cups, 1, {filled(1)});
+  root.partners = {{0, 16}};
+  REQUIRE(p.writer.write(std::move(root))->sequence == 15);
+  CHECK_THAT(all_of(verify(*p.disk, the_system(), quiet)), Catch::Contains("The chain of record 15 lacks its step at offset 16."));
+}
+
 TEST_CASE("verify: views that lag behind the journal are compared up to their position") {
   played p;
   p.writer.write(hand::step(cups, 9, {made("090", 1)}));
@@ -659,7 +665,7 @@ TEST_CASE("verify: an unreadable journal entry is reported once, and later entri
   CHECK(text.find("cannot be read") != std::string::npos);
   CHECK(text.find("cannot be read") == text.rfind("cannot be read"));
   CHECK(text.find("Dead letter 12345 is not in the journal.") != std::string::npos);
-  CHECK(report.records == 9);
+  CHECK(report.records == 10);
 }
 
 TEST_CASE("restore: given any last offset, then the result is what was there at that moment") {
@@ -695,7 +701,7 @@ TEST_CASE("restore: after a full restore, new records continue the sequence") {
   played p;
   auto to = make_memory_store();
   const auto report = restore(*p.disk, *to, the_system(), the_history, {}, quiet);
-  CHECK(report.records == 10);
+  CHECK(report.records == 11);
   journal_writer log(*to, the_system());
   CHECK(log.next_sequence() == p.writer.next_sequence());
 }

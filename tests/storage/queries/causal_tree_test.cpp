@@ -1,6 +1,7 @@
 // The limits of a causal tree, and messages that were delivered beyond the search limit.
 #include "storage/queries/causal_tree.hpp"
 
+#include <bit>
 #include <catch2/catch.hpp>
 
 #include "tests/storage/small_system.hpp"
@@ -100,6 +101,28 @@ TEST_CASE("causal tree: given an endless chain, then it ends at the limit of ste
   std::size_t depth = 0;
   for (const auto* s = &whole->roots[0]; !s->steps.empty(); s = &s->steps[0]) ++depth;
   CHECK(depth == 51);  // the last message waits
+}
+
+TEST_CASE("causal tree: each step of a chain is beneath the step that has asked it, from whichever aggregate the search begins") {
+  bench b;
+  const auto step_in_span = [](std::uint64_t cup, std::uint64_t asked_by) {
+    auto r = hand::step(cups, cup, {made("a", 1)});
+    r.trace.span_id = std::bit_cast<decltype(r.trace.span_id)>(cup);
+    r.asker_span = asked_by;
+    return r;
+  };
+  b.h.write_chain(step_in_span(1, 0), {step_in_span(3, 2), step_in_span(2, 1), step_in_span(4, 1)});
+  const auto found = b.tree(GENERATE(1U, 2U, 3U));
+  REQUIRE(found);
+  REQUIRE(found->roots.size() == 1);
+  const auto& root = found->roots[0];
+  CHECK(root.subject.id == 1);
+  REQUIRE(root.steps.size() == 2);
+  CHECK(root.steps[0].subject.id == 2);
+  CHECK(root.steps[0].cause == step_cause::ask);
+  CHECK(root.steps[1].subject.id == 4);
+  REQUIRE(root.steps[0].steps.size() == 1);
+  CHECK(root.steps[0].steps[0].subject.id == 3);
 }
 
 TEST_CASE("causal tree: an archived aggregate still has its tree") {

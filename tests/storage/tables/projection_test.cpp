@@ -23,8 +23,7 @@ struct bench {
 
   std::unique_ptr<store> disk;
   hand h{*disk};
-  type_catalog types = the_system().catalog();
-  std::unique_ptr<projection> views = std::make_unique<projection>(views_of(the_system(), desk), *disk, types);
+  std::unique_ptr<projection> views = std::make_unique<projection>(views_of(the_system(), desk), *disk);
 
   std::shared_ptr<const journal_record> apply(journal_record r) {
     auto written = h.write(std::move(r));
@@ -36,7 +35,7 @@ struct bench {
     if (item) h.log().write({&*item, 1});
     return item.has_value();
   }
-  void restart() { views = std::make_unique<projection>(views_of(the_system(), desk), *disk, types); }
+  void restart() { views = std::make_unique<projection>(views_of(the_system(), desk), *disk); }
 
   std::vector<std::int64_t> totals() const {
     std::vector<std::int64_t> all;
@@ -47,18 +46,6 @@ struct bench {
 };
 
 using numbers = std::vector<std::int64_t>;
-
-journal_record held_step(std::uint64_t id, std::vector<value> events) {
-  auto r = hand::step(cups, id, std::move(events));
-  r.held = hold_of(id);
-  return r;
-}
-
-journal_record confirming(std::uint64_t id, const journal_record& held) {
-  auto r = hand::step(tallies, id, {value::of(tallied{"may", 1})}, "may");
-  r.confirmed = {held.hold_ref()};
-  return r;
-}
 
 // Fields of all view rows, their index entries and counts: everything but the rows' versions.
 std::vector<std::string> views_on(const store& s) {
@@ -76,69 +63,16 @@ std::vector<std::string> views_on(const store& s) {
 
 }  // namespace
 
-TEST_CASE("projection: given a pending step, then it is shown once a later record confirms it") {
+TEST_CASE("projection: given an intent, then its events are shown only if its chain commits, also after a restart") {
+  const bool commits = GENERATE(false, true);
   bench b;
-  const auto held = b.apply(held_step(1, {made("010", 5)}));
-  CHECK(b.write());  // the checkpoint remembers it
-  CHECK(b.totals().empty());
-  b.apply(confirming(7, *held));
-  CHECK(b.write());
-  CHECK(b.totals() == numbers{5});
-}
-
-TEST_CASE("projection: given shards, and steps that are confirmed out of order, then the last row has the whole running sum") {
-  bench b;
-  {
-    const auto tx = b.disk->write();
-    put_shard_position(*tx, {1, 3});
-    tx->commit();
-  }
-  b.restart();
-  const auto earlier = b.apply(held_step(1, {made("010", 5)}));
-  const auto later = b.apply(held_step(1, {filled(3)}));
-  b.apply(confirming(7, *later));
-  if (GENERATE(false, true)) b.write();
-  b.apply(confirming(7, *earlier));
+  const auto pending = b.apply(intent_of(1, {made("010", 5)}));
+  CHECK_FALSE(b.write());
+  if (GENERATE(false, true)) b.restart();
+  b.apply(ending(*pending, commits ? std::optional(record_ref{1, 1}) : std::nullopt));
+  b.apply(hand::step(cups, 3, {made("020", 3)}));
   b.write();
-  CHECK(b.totals() == numbers{3, 8});
-}
-
-TEST_CASE("projection: given a pending step that is undone, then neither it nor what undid it is ever shown") {
-  bench b;
-  const auto held = b.apply(held_step(1, {made("010", 5)}));
-  auto undo = hand::step(cups, 1, {filled(-5)});
-  undo.consumed = {held->hold_ref()};
-  undo.compensating = true;
-  b.apply(std::move(undo));
-  b.write();
-  CHECK(b.totals().empty());
-  b.apply(hand::step(cups, 2, {made("020", 3)}));
-  b.write();
-  CHECK(b.totals() == numbers{3});
-}
-
-TEST_CASE("projection: given a step confirmed by a step that is itself pending, then both wait for the final confirmation") {
-  bench b;
-  const auto inner = b.apply(held_step(1, {made("010", 5)}));
-  auto middle = held_step(2, {made("020", 6)});
-  middle.confirmed = {inner->hold_ref()};
-  const auto outer = b.apply(std::move(middle));
-  b.write();
-  CHECK(b.totals().empty());
-
-  SECTION("confirmed") {
-    b.apply(confirming(7, *outer));
-    b.write();
-    CHECK(b.totals() == numbers{5, 6});
-  }
-  SECTION("undone") {
-    auto undo = hand::step(cups, 2, {});
-    undo.consumed = {outer->hold_ref()};
-    undo.compensating = true;
-    b.apply(std::move(undo));
-    b.write();
-    CHECK(b.totals().empty());
-  }
+  CHECK(b.totals() == (commits ? numbers{5, 3} : numbers{3}));
 }
 
 TEST_CASE("projection: the last row is found on disk, among the changes not yet written, and after one was erased") {
@@ -225,7 +159,7 @@ TEST_CASE("projection: given rows that change, move and go at random, then the l
     REQUIRE(all.last("findByCupId", {asked}).value_or(line{}).total == (wanted == model.rend() ? 0 : wanted->second.total));
   };
   bench b;
-  b.views = std::make_unique<projection>(views_of(system, desk), *b.disk, b.types);
+  b.views = std::make_unique<projection>(views_of(system, desk), *b.disk);
   for (std::uint64_t id = 1; id <= 500; ++id) {
     b.apply(hand::step(cups, id, {made("010", 1)}));
     if (random() % 4 == 0) b.write();
@@ -260,16 +194,15 @@ TEST_CASE("projection: given a row put and erased before it is written, then not
   CHECK_FALSE(b.disk->read()->get(table::views, row_key(of_view(shelves), 1)));
 }
 
-TEST_CASE("projection: given a restart while a step is pending, then the checkpoint brings it back") {
+TEST_CASE("projection: given a restart, then it goes on from its checkpoint") {
   bench b;
-  const auto held = b.apply(held_step(1, {made("010", 5)}));
+  b.apply(hand::step(cups, 1, {made("010", 5)}));
   b.write();
-  const auto stood_at = b.views->position();
   b.restart();
-  CHECK(b.views->position() == stood_at);
-  b.apply(confirming(7, *held));
+  CHECK(b.views->position() == 2);
+  b.apply(hand::step(cups, 1, {filled(3)}));
   b.write();
-  CHECK(b.totals() == numbers{5});
+  CHECK(b.totals() == numbers{5, 8});
 }
 
 TEST_CASE("projection: records that were already applied change nothing") {
@@ -290,13 +223,13 @@ TEST_CASE("projection: given records without anything to show, then nothing is w
 
 TEST_CASE("projection: rebuilt views equal incrementally updated views, for any step size") {
   bench b;
-  std::shared_ptr<const journal_record> held;
+  std::shared_ptr<const journal_record> pending;
   for (std::uint64_t n = 1; n <= 60; ++n) {
     const auto id = n % 9 + 1;
     if (n % 10 == 3)
-      held = b.apply(held_step(id, {made("01" + std::to_string(n % 3), 1)}));
+      pending = b.apply(intent_of(id, {made("01" + std::to_string(n % 3), 1)}));
     else if (n % 10 == 6)
-      b.apply(confirming(7, *held));
+      b.apply(ending(*pending, record_ref{1, n}));
     else
       b.apply(hand::step(cups, id, {n % 7 == 0 ? broken() : n % 3 == 0 ? made("02", 2) : filled(1)}));
     if (n % 4 == 0) b.write();

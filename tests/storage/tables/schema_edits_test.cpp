@@ -368,7 +368,7 @@ void write(store& disk, const declared_system& d, stored_thing& t) {
   encode_body(r, item.body, d.types);
   const auto record = item.record = std::make_shared<journal_record>(std::move(r));
   log.write({&item, 1});
-  projection views(views_of(d.system, c.index), disk, d.types);
+  projection views(views_of(d.system, c.index), disk);
   views.apply(record);
   if (auto rows = views.take()) log.write({&*rows, 1});
 }

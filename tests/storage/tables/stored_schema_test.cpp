@@ -172,7 +172,7 @@ TEST_CASE("schema: a new policy makes another version") {
   CHECK(declaration_digest(make_system()) == declaration_digest(the_system()));
 }
 
-TEST_CASE("schema: given a message, a timer or a hold that waits, then its command cannot be removed yet") {
+TEST_CASE("schema: given a message, a timer or an intent that waits, then its command cannot be removed yet") {
   auto changed = make_system();
   changed.contexts[cups].commands.clear();
   system_builder names("names");
@@ -183,16 +183,35 @@ TEST_CASE("schema: given a message, a timer or a hold that waits, then its comma
   hand writer(*disk);
   auto r = hand::step(cups, 1, {made("010", 1)});
   r.messages = {message_to(1, 1), message_to(1, 1, 5000)};
-  r.held = hold_of(1);
   const auto put = writer.write(r);
+  r = intent_of(1, {filled(1)});
+  r.intent->effects = {message_to(1, 1, 6000)};
+  const auto pending = writer.write(r);
   CHECK_THROWS_WITH(check_schema(*disk->read(), changed), Contains("3 of 'fillCup' for 'cup'"));
 
   r = hand::step(cups, 1, {});
-  r.consumed = {put->messages[0].ref, put->hold_ref()};
+  r.consumed = {put->messages[0].ref, pending->open_ref()};
   r.fired = {{5000, put->messages[1].ref.id}};
   writer.write(r);
   prepare(*disk, changed, partitions, the_history);
   CHECK(verify(*disk, changed).faults == std::vector<std::string>());
+}
+
+TEST_CASE("schema: given an intent, then its event cannot be removed until its chain has ended") {
+  auto changed = make_system();
+  changed.contexts[tallies].events.clear();
+  system_builder names("names");
+  names.removed_types({"Tallied"});
+  changed.removed_types = std::move(names).build().removed_types;
+
+  const auto disk = make_memory_store();
+  hand writer(*disk);
+  auto r = intent_of(1, {value::of(tallied{"may", 1})});
+  r.subject.context = tallies;
+  const auto pending = writer.write(r);
+  CHECK_THROWS_WITH(check_schema(*disk->read(), changed), Contains("1 of the intent 'Tallied' of 'tally'"));
+  writer.write(ending(*pending, std::nullopt));
+  CHECK_NOTHROW(check_schema(*disk->read(), changed));
 }
 
 TEST_CASE("schema: given a personal field that was removed, when a person is forgotten, then the journal no longer has it") {

@@ -36,18 +36,16 @@ function ofStuckSteps(all: readonly StuckStep[] = []): Wrong | undefined {
 
 /** Explains each DOWN component. There is no entry if its details are unavailable, or it is from a newer version. */
 function meaningOf(components: Components): Readonly<Record<string, Wrong | undefined>> {
-  const { storage, journal, undos, outbox, recovery, threads } = components;
-  const chains = recovery?.pendingUndos;
+  const { storage, journal, outbox, threads } = components;
   return {
     storage: storage?.shortage && bad(say(storage.shortage === "disk" ? "diskFull" : "mapFull"), "settings"),
     journal:
       journal?.queue === undefined
         ? undefined
         : bad(say(journal.problems ? "commitBlocked" : "journalFailed"), "settings"),
-    undos: undos?.failing === undefined ? undefined : bad(say("undosFail", { count: number(undos.failing) }), "stuck"),
     outbox: outbox?.full && bad(say("outboxFull", { contexts: outbox.full.join(", ") }), "stuck"),
     threads: ofStuckSteps(threads?.stuck),
-    recovery: chains === undefined ? undefined : busy(say("recovering", { count: number(chains) }), "stuck"),
+    recovery: busy(say("recovering"), "stuck"),
   };
 }
 

@@ -93,15 +93,11 @@ export const say = texts({
     "Threads lost to steps that do not end: {count}. The node exits at the limit of {most}.",
     "끝나지 않는 단계 때문에 잃은 스레드: {count}개. 한도인 {most}개에 이르면 노드가 종료됩니다.",
   ],
-  undosFail: ["Steps whose undo keeps failing: {count}.", "되돌려야 하지만 되돌리지 못한 단계: {count}건"],
   outboxFull: [
     "Too many messages wait for {contexts}: requests that would add to them are refused.",
     "{contexts}에서 대기 중인 메시지가 너무 많아, 메시지를 더하는 요청을 거부하고 있습니다.",
   ],
-  recovering: [
-    "The node has just started. Requests being completed or undone: {count}.",
-    "노드가 방금 시작되었습니다. 마무리하거나 되돌리는 중인 요청: {count}건",
-  ],
+  recovering: ["The node has just started, and is recovering.", "노드가 방금 시작되어 복구하는 중입니다."],
   receiversFail: [
     "People who cannot be notified: {count}. Delivery is retried.",
     "알림을 받지 못하는 수신자: {count}명. 다시 시도하고 있습니다.",

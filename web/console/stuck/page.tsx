@@ -1,6 +1,6 @@
 // Stuck work: dead letters, pending steps, waiting messages and timers, each with its cause and remedy.
 
-import { exactTime, parseTime } from "../../core/format";
+import { exactTime, number, parseTime } from "../../core/format";
 import { grouped } from "../../core/grouped";
 import { useLoaded } from "../../core/live";
 import { request } from "../../core/node";
@@ -70,22 +70,30 @@ function WaitingMessages({ outbox, run, onChange }: { outbox: Outbox; run: Run; 
 
 function OpenHolds({ holds, more }: Holds) {
   if (holds.length === 0) return null;
-  const step = ({ aggregate, undo }: Hold) => (
+  const waiters = ({ waiting, oldestWaiter }: Hold) => (
     <>
-      <TraceLink to={aggregate} /> {undo && <small>{say("undoneBy", { undo })}</small>}
+      {number(waiting)}{" "}
+      {oldestWaiter && (
+        <small>
+          {say("oldestWaiter")} <TraceLink to={oldestWaiter} />
+        </small>
+      )}
     </>
   );
+  const why = ({ rootShard }: Hold) =>
+    rootShard === undefined ? say("chainInProgress") : say("otherShard", { shard: rootShard });
   const columns: readonly Column<Hold>[] = [
-    { title: say("step"), cell: step },
-    { title: say("asker"), cell: ({ asker }) => asker && <TraceLink to={asker} /> },
-    { title: say("why"), class: "wraps", cell: hold => <Why of={hold} context={contextOf(hold.aggregate)} /> },
+    { title: say("held"), cell: ({ aggregate }) => <TraceLink to={aggregate} /> },
+    { title: say("root"), cell: ({ root }) => <TraceLink to={root} /> },
+    { title: say("why"), class: "wraps", cell: why },
+    { title: say("waiters"), cell: waiters },
     { title: say("since"), cell: ({ since }) => <Time at={since} /> },
   ];
   return (
     <section class="card stuck">
       <h2>{say("holds")}</h2>
       <p>{say("holdsAbout")}</p>
-      <Table rows={holds} keyOf={({ aggregate, since }) => `${aggregate} ${since}`} columns={columns} />
+      <Table rows={holds} keyOf={({ aggregate, root, since }) => `${aggregate} ${root} ${since}`} columns={columns} />
       <Rest count={more} />
     </section>
   );

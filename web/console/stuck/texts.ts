@@ -2,10 +2,7 @@ import { texts } from "../../core/texts";
 
 export const say = texts({
   fine: ["Nothing is stuck.", "막힌 것이 없습니다."],
-  fineMore: [
-    "Every message was handled, and every step is confirmed.",
-    "모든 메시지가 처리되었고, 모든 단계가 확정되었습니다.",
-  ],
+  fineMore: ["Every message was handled, and no step is pending.", "모든 메시지가 처리되었고, 미확정 단계가 없습니다."],
   onlyTimers: ["Only timers are waiting.", "정해진 시간을 기다리는 타이머만 있습니다."],
   letters: ["Dead letters", "데드 레터"],
   lettersAbout: [
@@ -14,8 +11,8 @@ export const say = texts({
   ],
   holds: ["Pending steps", "미확정 단계"],
   holdsAbout: [
-    "A payment is pending until its order confirms it. This normally takes milliseconds; older steps are stuck.",
-    "결제는 주문이 확정되어야 인정됩니다. 보통 몇 밀리초면 끝나며, 오래된 것은 막힌 것입니다.",
+    "A step is pending until its chain commits, and other commands for its aggregate wait. This normally takes milliseconds; older steps are stuck.",
+    "단계는 체인이 커밋될 때까지 미확정이며, 그동안 같은 애그리거트로 가는 다른 명령은 기다립니다. 보통 몇 밀리초면 끝나며, 오래된 것은 막힌 것입니다.",
   ],
   outbox: ["Waiting messages", "대기 중인 메시지"],
   outboxAbout: [
@@ -31,8 +28,10 @@ export const say = texts({
   since: ["Since", "시작"],
   tries: ["Tries", "시도"],
   due: ["Due", "예정"],
-  step: ["Step", "단계"],
-  asker: ["For", "요청한 쪽"],
+  held: ["Aggregate", "애그리거트"],
+  root: ["Root of the chain", "체인의 루트"],
+  waiters: ["Waiting messages", "대기 메시지"],
+  oldestWaiter: ["oldest chain:", "가장 오래된 체인:"],
   id: ["Id", "ID"],
   context: ["Context", "컨텍스트"],
   aggregate: ["Aggregate (order/11)", "애그리거트 (order/11)"],
@@ -84,9 +83,8 @@ export const say = texts({
   started: ["{context} is running again.", "{context} 컨텍스트가 다시 실행됩니다."],
   behind: ["Queued behind an older message to the same receiver.", "같은 곳으로 가는 더 오래된 메시지가 먼저입니다."],
   inTransit: ["In transit.", "전달되는 중입니다."],
-  otherShard: ["Waits for its caller in another shard.", "다른 샤드에 있는 요청한 쪽을 기다립니다."],
-  callerInProgress: ["Its caller is still in progress.", "요청한 쪽이 아직 처리 중입니다."],
-  undoneBy: ["undone by {undo}", "{undo}로 되돌림"],
+  otherShard: ["Waits for the verdict of its root in shard {shard}.", "샤드 {shard}에 있는 루트의 판정을 기다립니다."],
+  chainInProgress: ["Its chain is still in progress.", "체인이 아직 진행 중입니다."],
   more: ["And {count} more.", "그 밖에 {count}개가 더 있습니다."],
   trace: ["Show the cause", "원인 추적"],
 });

@@ -1,19 +1,17 @@
-// Why a message, a pending step or a call still waits.
+// Why a message or a call still waits.
 
 import { duration } from "../../core/format";
-import type { Holds, Outbox, WaitingCall } from "../answers";
+import type { Outbox, WaitingCall } from "../answers";
 import { say } from "./texts";
 import "./stuck.css";
 
-type Waiting = Outbox["messages"][number] | Holds["holds"][number] | WaitingCall;
+type Waiting = Outbox["messages"][number] | WaitingCall;
 
 /** `context`: the one that has to act. */
 export function Why({ of, context }: { of: Waiting; context: string }) {
   const words = {
     queued: say("behind"),
     "in transit": say("inTransit"),
-    "waiting for another shard": say("otherShard"),
-    "caller in progress": say("callerInProgress"),
     "not due": "",
   };
   if (of.state === "failing")

@@ -27,6 +27,19 @@ export function toneOfActor({ state, oldestAgeMs }: ActiveActor): Tone {
 
 export const ActorBadge = ({ of }: { of: ActiveActor }) => <Badge tone={toneOfActor(of)}>{say(of.state)}</Badge>;
 
+/** The state, and the root of the chain for which the actor's messages wait. */
+const ActorState = ({ of }: { of: ActiveActor }) => (
+  <>
+    <ActorBadge of={of} />
+    {of.heldBy && (
+      <small>
+        {" "}
+        {say("heldBy")} <ActorsLink to={of.heldBy} />
+      </small>
+    )}
+  </>
+);
+
 export const wordsOf = ({ waiting, oldestAgeMs }: Pressure) =>
   waiting > 0 ? say("behind", { count: number(waiting), time: duration(oldestAgeMs) }) : say("stuck");
 
@@ -91,7 +104,7 @@ export function ActorTable({ of: { actors, more } }: { of: Actors }) {
   const columns: readonly Column<ActiveActor>[] = [
     { title: say("actor"), cell: ({ aggregate }) => <ActorsLink to={aggregate} /> },
     ...places.map(place => ({ title: say(place), cell: (one: ActiveActor) => one[place] })),
-    { title: say("state"), cell: one => <ActorBadge of={one} /> },
+    { title: say("state"), cell: one => <ActorState of={one} /> },
     { title: say("mailbox"), class: "number", cell: ({ mailbox }) => number(mailbox) },
     { title: say("oldest"), class: "number", cell: one => one.mailbox > 0 && duration(one.oldestAgeMs) },
     {

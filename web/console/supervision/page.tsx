@@ -7,7 +7,7 @@ import { href } from "../../core/router";
 import type { PageProps } from "../../pages";
 import { Empty, Shown } from "../../parts/shown";
 import { Badge, Time, type Tone } from "../../parts/values";
-import { type ActiveActor, type Actors, actorsIn, type FailingUndo, type Supervised } from "../answers";
+import { type ActiveActor, type Actors, actorsIn, type Supervised } from "../answers";
 import { CircuitBadge } from "../circuit";
 import { downIn, useHealth } from "../health";
 import { say as title } from "../texts";
@@ -71,7 +71,7 @@ function factsOf(one: Supervised): string[] {
   if (one.backoffMs) facts.push(say("startsIn", { time: duration(one.backoffMs) }));
   if (one.slots) facts.push(say("slots", one.slots));
   if (one.active !== undefined) facts.push(say("active", { count: number(one.active) }));
-  if (one.mailbox) facts.push(say("waiting", { count: number(one.mailbox) }));
+  if (one.mailbox) facts.push(say("inMailbox", { count: number(one.mailbox) }));
   const restarts = Math.max(one.restarts ?? 0, one.entityAndChildRestarts ?? 0);
   if (restarts > 0) facts.push(say("restarts", { count: number(restarts) }));
   return facts;
@@ -120,16 +120,6 @@ function Child({ one }: { one: Supervised }) {
   );
 }
 
-function Undo({ undo }: { undo: FailingUndo }) {
-  return (
-    <li class="child bad">
-      ! <a href={href(`console/trace/${undo.aggregate}`)}>{undo.aggregate}</a>{" "}
-      {say("undoFails", { undo: undo.undo, count: number(undo.tries), why: undo.lastError })}
-      {undo.nextTryInMs !== undefined && ` · ${say("nextTry", { time: duration(undo.nextTryInMs) })}`}
-    </li>
-  );
-}
-
 interface BranchProps {
   readonly one: Supervised;
   /** The context that it is in, or is. */
@@ -167,13 +157,10 @@ function Branch({ one, context, actors }: BranchProps) {
     <li class={`branch ${stateOf(one)}`}>
       <Headline one={one} context={context} actors={actors} />
       {active > 0 && <Leaves context={context} worst={worst} active={active} />}
-      {(others.length > 0 || failed.length > 0 || one.undos) && (
+      {(others.length > 0 || failed.length > 0) && (
         <ul class="children">
           {[...others, ...failed].map(child => (
             <Child key={child.name} one={child} />
-          ))}
-          {one.undos?.map(undo => (
-            <Undo key={undo.aggregate + undo.undo} undo={undo} />
           ))}
         </ul>
       )}

@@ -322,7 +322,6 @@ function State({ step }: { step: Step }) {
       {state === "dropped" && <Badge>{say("dropped")}</Badge>}
       {deadLetter && state === "dead" && <Badge tone="bad">{say("deadLetter", { id: deadLetter.id })}</Badge>}
       {failedTries !== undefined && <Badge tone="bad">{say("failedTries", { count: failedTries })}</Badge>}
-      {step.undone && <Badge>{say("undone")}</Badge>}
     </>
   );
 }

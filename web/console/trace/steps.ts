@@ -76,7 +76,7 @@ export function sequenceOf(steps: readonly Placed[]): Sequence {
     const of = placed.get(step);
     if (of) lines.push({ kind, from, to, text, of });
   };
-  // Asks come first, since partners record before the asker. Durable messages are sent once all of them have recorded.
+  // Asks come first, since partners decide before their caller. Durable messages are sent once the chain has committed.
   const whatHappened = (step: Step) => {
     const at = participant(step);
     for (const asked of step.steps.filter(next => next.cause === "ask")) {

@@ -38,10 +38,9 @@ bool has_provider(const given& g);
 /// Whether the amount is below the provider's published minimum. It may also refuse a larger one: see payment_failure.
 bool is_below_minimum(const given& g, const money& amount);
 
-/// Send it as an ask, with void_checkout as its undo. The reply is checkout_requested. It is refused as invalid if the provider does not
+/// Send it as an ask. The reply is checkout_requested. It is refused as invalid if the provider does not
 /// accept the amount or its currency, and as overloaded while the provider's circuit is open or its calls are paused.
 struct open_checkout : command<"open_checkout", price, description, or_default<tax_free>> {};
-struct void_checkout : command<"void_checkout"> {};
 /// Closes an unpaid checkout, or refunds the remainder of a paid one. Also send it for a payment that the system cannot accept. It is never
 /// rejected.
 struct cancel_checkout : command<"cancel_checkout"> {};
@@ -51,7 +50,7 @@ struct refund_checkout : command<"refund_checkout", refund_amount> {};
 /// For policies: raises the total that the order returns to this amount, at most the price. It is never rejected.
 struct refund_checkout_up_to : command<"refund_checkout_up_to", refund_due, or_default<tax_free_due>> {};
 
-/// Asks open_checkout with its undo. `field` names the amount in a refusal: the field of the system's own request.
+/// Asks open_checkout. `field` names the amount in a refusal: the field of the system's own request.
 result<outcome> ask_for_payment(const given& g, money amount, std::string what_is_bought, std::string field = "price",
                                 tax_free exempt = {});
 

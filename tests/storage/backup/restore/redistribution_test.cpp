@@ -21,7 +21,7 @@ std::vector<std::unique_ptr<store>> some_stores(std::size_t n) {
   return all;
 }
 
-// Twelve cups. Each even cup tells the next, and half of these messages were delivered. Also a keyed tally, a timer and a pending hold.
+// Twelve cups. Each even cup tells the next, and half of these messages were delivered. Also a keyed tally and a timer.
 std::vector<std::unique_ptr<store>> with_cups() {
   auto disk = some_stores(1);
   hand h(*disk.front());
@@ -30,7 +30,6 @@ std::vector<std::unique_ptr<store>> with_cups() {
     if (id % 2 == 0) r.messages.push_back(message_to(id + 1, 1));
     if (id == 5) r.messages.push_back(message_to(5, 1, 99000));
     if (id == 7) r.idempotency = key_of(7);
-    if (id == 9) r.held = hold_of(9);
     const auto sent = h.write(std::move(r));
     if (id % 4 != 0) continue;
     auto heard = hand::step(cups, id + 1, {made("020", 3)});

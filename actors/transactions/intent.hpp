@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+
+#include "actors/transactions/aggregate_lock.hpp"
+#include "actors/transactions/step_builder.hpp"
+
+namespace crema::actors {
+
+/// A partner's step whose chain has not ended.
+struct intent {
+  lock_ptr lock;
+  prepared_step step;        ///< after a restart, it is not prepared: its record has only its head, its events and its effects
+  value command;             ///< set if it may overlap
+  chain* owner = nullptr;    ///< set by transaction_manager, like the next
+  std::uint64_t stored = 0;  ///< the sequence of the record that makes it durable; 0: it needs none, or has none yet
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,35 @@
+#include "actors/transactions/state_loader.hpp"
+
+#include <utility>
+
+#include "storage/layout/layout.hpp"
+
+namespace crema::actors {
+
+std::optional<aggregate_state> state_loader::advance(std::optional<fence> guard) {
+  if (!outdated_ && shared_.contexts[context_.index].recorded.may_contain(id_)) {
+    const auto now = shared_.store.read();
+    auto key = storage::row_key(context_.resource->id, id_);
+    auto row = now->get(storage::table::state, key);
+    const bool is_archived = !row && context_.archived;
+    if (is_archived) row = now->get(storage::table::state, key = storage::row_key(storage::archive_of(context_.id), id_));
+    if (row && !storage::is_outdated(context_, *row)) return state_in(*row, is_archived);
+    if (row) (outdated_ = std::make_unique<storage::refold>(context_, shared_.types))->add(key, *row);
+  }
+  if (!outdated_) return aggregate_state{value::defaults_of(*context_.state), 0, 0, {}, false};
+  if (!outdated_->advance(shared_.store, shared_.settings.build_step_size)) return std::nullopt;
+
+  // The replacement precedes this aggregate's next record in the log, so the index changes of that record start from the new state.
+  const auto& folded_again = outdated_->aggregates().front();
+  append_request request{.guard = guard, .deferrable = true};
+  request.derived.replacements.push_back(outdated_->replacement_of(folded_again));
+  shared_.journal.append(std::move(request));
+  return state_in(outdated_->row_of(folded_again), outdated_->is_archived(folded_again));
+}
+
+aggregate_state state_loader::state_in(std::string_view row, bool is_archived) const {
+  const auto header = storage::decode_row_header(row);
+  return {storage::decode_row(*context_.state, id_, row).row, header.version, header.sequence, header.created, is_archived};
+}
+
+}  // namespace crema::actors

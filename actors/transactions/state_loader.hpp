@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "actors/transactions/aggregate_state.hpp"
+#include "actors/transactions/step_dependencies.hpp"
+#include "storage/states/refold.hpp"
+
+namespace crema::actors {
+
+/// Reads an aggregate's state from the store, and folds it again if it is from another version of its context.
+class state_loader {
+ public:
+  state_loader(const step_dependencies& shared, const context_declaration& context, std::uint64_t id)
+      : shared_(shared), context_(context), id_(id) {}
+
+  /// Returns nullopt while an outdated state is being folded; each call takes one step of that. Throws if the state cannot be read.
+  std::optional<aggregate_state> advance(std::optional<fence> guard = {});
+
+ private:
+  aggregate_state state_in(std::string_view row, bool is_archived) const;
+
+  const step_dependencies& shared_;
+  const context_declaration& context_;
+  const std::uint64_t id_;
+  std::unique_ptr<storage::refold> outdated_;
+};
+
+}  // namespace crema::actors

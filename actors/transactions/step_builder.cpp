@@ -1,0 +1,166 @@
+#include "actors/transactions/step_builder.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/messages/addressing.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/layout/sweep_cursor.hpp"
+#include "storage/queries/queries.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+void fill_message(storage::stored_message& m, const storage::journal_record& r, storage::address to, storage::lane where, value payload) {
+  m.ref.where = where;
+  m.to = std::move(to);
+  m.from = r.subject;
+  m.correlation = r.correlation;
+  m.principal = r.principal;
+  m.trace = r.trace;
+  m.payload = std::move(payload);
+}
+
+storage::stored_message& add_message(storage::journal_record& r, storage::address to, storage::lane where, value payload) {
+  fill_message(r.messages.emplace_back(), r, std::move(to), where, std::move(payload));
+  return r.messages.back();
+}
+
+}  // namespace
+
+result<outcome> step_builder::decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const {
+  const auto* const handler = context_.handler_of(command.type());
+  if (handler == nullptr) throw std::logic_error("no context handles " + std::string(command.type().name));
+  const auto& s = shared_.settings;
+  inputs.local = s.local_time(inputs.now);
+  inputs.exists = state.exists();
+  inputs.settings = &s.system;
+  return run([&] {
+    return s.run_rule ? s.run_rule({context_, state.fields, state.version, command, inputs, trace})
+                      : handler->decide(state.fields.data(), command.data(), inputs);
+  });
+}
+
+value step_builder::folded(const value& state, const std::vector<value>& events) const {
+  if (events.empty()) return state;
+  auto next = context_.state->copy(state.data());
+  run([&, &own = context_] { storage::fold(own, next.get(), events); });
+  return {*context_.state, std::move(next)};
+}
+
+bool step_builder::satisfies(const std::function<bool(const void* state)>& predicate, const value& state) const {
+  return predicate && run([&] { return predicate(state.data()); });
+}
+
+std::string step_builder::key_of(const context_declaration& receiver, const value& command) const {
+  if (!receiver.key_of) return {};
+  return run([&, is_sharded = shared_.settings.place.shards > 1] {
+    return is_sharded ? address_key(receiver, command) : receiver.key_of(command);
+  });
+}
+
+std::vector<storage::stored_message> step_builder::effects_of(const storage::journal_record& r, const outcome& o) const {
+  std::vector<storage::stored_message> all;
+  for (const auto& c : o.calls) all.push_back(call_of(r, c));
+  for (const auto& t : o.timers) {
+    if (!t.command && t.name.empty()) throw std::logic_error("cancelling_timer() needs a name");
+    auto& m = all.emplace_back();
+    fill_message(m, r, r.subject, {r.subject.context, r.partition}, t.command);
+    if (t.command) m.due_ms = std::max<std::int64_t>(1, t.at ? t.at->ms : shared_.time.wall().ms + t.after.count());
+    m.is_due_at_instant = t.at.has_value();
+    m.timer_name = t.name;
+  }
+  return all;
+}
+
+prepared_step step_builder::prepare(std::shared_ptr<storage::journal_record> record, const aggregate_state& before,
+                                    std::vector<value> events, value next, std::vector<storage::stored_message> effects) const {
+  prepared_step step{{.record = std::move(record)}, before, before, effects.size()};
+  auto& r = *step.request.record;
+  r.events = std::move(events);
+  r.version = step.after.version += r.events.size();
+  for (const auto& event : r.events) add_consequences(r, event);
+  std::ranges::move(effects, std::back_inserter(r.messages));
+
+  const storage::aggregate_before row{context_,       r.subject.id,    r.subject.key, before.fields,
+                                      before.version, before.archived, before.created};
+  if (!r.events.empty()) {
+    step.after.archived = satisfies(context_.archived, next);
+    storage::derive_rows(step.request.derived, row, next, r.version);
+    step.after.fields = std::move(next);
+  } else if (r.idempotency) {
+    storage::derive_same_row(step.request.derived, row);
+  }
+  return step;
+}
+
+// Adds the messages of the event's policies, sweeps and notifications.
+void step_builder::add_consequences(storage::journal_record& r, const value& event) const {
+  const auto here = shared_.settings.place;
+  const event_meta meta{r.subject.id, 0, r.at, r.principal};
+  for (const auto& p : shared_.system.policies)
+    if (p.event == &event.type()) add_commands(r, p, event, meta);
+  for (const auto& s : shared_.system.sweeps) {
+    const auto command = s.event == &event.type() ? run([&] { return s.make(event.data(), meta); }) : value();
+    const auto receivers = shared_.locations.shards_of(shared_.system.contexts[s.receiver]);
+    for (auto shard = receivers.first; command && shard < receivers.end(); ++shard) {
+      const auto where =
+          shard == here.shard ? storage::lane{s.receiver, storage::sweep_partition} : storage::lane_to_shard(s.receiver, shard);
+      auto cursor = std::make_shared<const std::string>(run([&] { return storage::first_cursor(s, command); }));
+      add_message(r, {s.receiver, 0, {}}, where, command).sweep_cursor = std::move(cursor);
+    }
+  }
+  for (const auto& n : shared_.system.notifications) {
+    auto text = n.event == &event.type() ? run([&] { return n.make(event.data(), meta); }) : std::nullopt;
+    if (!text) continue;
+    if (const auto& service = shared_.settings.notification_service; !service.empty() && !text->to.empty()) {
+      r.messages.push_back(call_of(r, {value::of(std::move(*text)), service}));
+      continue;
+    }
+    auto& m = add_message(r, {n.context, r.subject.id, {}}, {n.context, storage::call_partition}, value::of(std::move(*text)));
+    if (const auto& notifier = shared_.system.contexts[n.context]; shared_.locations.is_foreign(notifier)) {
+      m.ref.where = storage::lane_to_shard(n.context, notifier.microservice.beside(here));
+      m.first_history = std::stoull(shared_.history, nullptr, 16);  // its id stays the one that it has here
+    }
+  }
+}
+
+void step_builder::add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta) const {
+  const auto& receiver = shared_.system.contexts[p.receiver];
+  for (auto& [command, number] : run([&] { return p.commands_for(event.data(), meta); })) {
+    storage::address to{p.receiver, r.subject.id, {}};
+    if (receiver.key_of) to = {p.receiver, 0, key_of(receiver, command)};
+    if (number) to.id = *number;
+    if (receiver.creates_child(command.type())) to.id = allocate_child(r.subject.id, receiver, command);
+    auto where = shared_.locations.lane_of(to);
+    // A receiver with the sender's own number lives in the same shard, unless it is foreign.
+    if (const auto in = shared_.settings.place; in.shards > 1 && (number || receiver.key_of || shared_.locations.is_foreign(receiver)))
+      if (const auto shard = shared_.locations.shard_of(to, command); shard != in.shard) where = storage::lane_to_shard(to.context, shard);
+    add_message(r, std::move(to), where, std::move(command));
+  }
+}
+
+storage::stored_message step_builder::call_of(const storage::journal_record& r, const call_request& c) const {
+  const auto& service = shared_.system.service_for(c);
+  auto stored = std::make_shared<storage::stored_call>(storage::stored_call{shared_.settings.random_token(), r.at, {}});
+  const call_context context{stored->key, r.at, r.at, &shared_.settings.system};
+  stored->request = run([&] { return service.service->call_of(c.call.type())->make_request(c.call.data(), context); });
+  if (!stored->request.target.starts_with('/'))
+    throw std::logic_error("the target of the call '" + std::string(c.call.type().name) + "' must begin with /");
+  storage::stored_message m;
+  fill_message(m, r, {service.index, r.subject.id, {}}, {service.index, storage::call_partition}, c.call);
+  m.call = std::move(stored);
+  return m;
+}
+
+// The number becomes durable with the message that carries it, so a redelivery reaches the same child.
+std::uint64_t step_builder::allocate_child(std::uint64_t parent, const context_declaration& child, const value& command) const {
+  if (run([&] { return child.placement_hash(command); }) != parent)
+    throw std::logic_error("'" + std::string(command.type().name) + "' must have its parent's number in '" +
+                           std::string(child.state->fields[child.parent->field].name) + "'; use number_as<…> in the policy");
+  return shared_.contexts[child.index].allocate_id(child, shared_.settings.place);
+}
+
+}  // namespace crema::actors

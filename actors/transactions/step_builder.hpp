@@ -1,0 +1,58 @@
+// Turns the decisions of one aggregate into records. Every call of its author's code goes through here.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "actors/transactions/aggregate_state.hpp"
+#include "actors/transactions/step_dependencies.hpp"
+#include "core/base/process/step.hpp"
+
+namespace crema::actors {
+
+/// A decision that is ready to be appended.
+struct prepared_step {
+  append_request request = {};
+  aggregate_state before = {};  ///< on which it was decided
+  aggregate_state after = {};   ///< `last_sequence` and `created` are set when it is appended
+  std::size_t effects = 0;      ///< how many of the record's last messages are its own timers and calls
+};
+
+/// All arguments outlive it. Each method propagates what the author's code throws.
+class step_builder {
+ public:
+  step_builder(const step_dependencies& shared, const context_declaration& context, const process::step_label& label)
+      : shared_(shared), context_(context), label_(label) {}
+
+  template <class Code>
+  decltype(auto) run(const Code& code) const {
+    return process::run_step(label_, code);
+  }
+  /// `inputs.local`, `inputs.exists` and `inputs.settings` are set here.
+  result<outcome> decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const;
+  value folded(const value& state, const std::vector<value>& events) const;
+  bool satisfies(const std::function<bool(const void* state)>& predicate, const value& state) const;
+  std::string key_of(const context_declaration& receiver, const value& command) const;
+
+  /// The messages for the decision's timers and calls. `r` has only its head, here and below.
+  std::vector<storage::stored_message> effects_of(const storage::journal_record& r, const outcome& o) const;
+  /// `next`: `before` with the events folded in.
+  prepared_step prepare(std::shared_ptr<storage::journal_record> r, const aggregate_state& before, std::vector<value> events, value next,
+                        std::vector<storage::stored_message> effects) const;
+
+ private:
+  void add_consequences(storage::journal_record& r, const value& event) const;
+  void add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta) const;
+  storage::stored_message call_of(const storage::journal_record& r, const call_request& c) const;
+  std::uint64_t allocate_child(std::uint64_t parent, const context_declaration& child, const value& command) const;
+
+  const step_dependencies& shared_;
+  const context_declaration& context_;
+  const process::step_label& label_;
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,602 @@
+#include "actors/transactions/transaction_manager.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <limits>
+#include <tuple>
+#include <utility>
+
+#include "actors/transactions/state_loader.hpp"
+#include "core/base/process/assertion.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "storage/journal/stored_journal.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+constexpr milliseconds verdict_wait_max{1000};
+
+constexpr std::uint64_t bit_of(shard_id shard) noexcept { return std::uint64_t{1} << shard; }
+
+std::vector<shard_id> shards_in(std::uint64_t bits) {
+  std::vector<shard_id> all;
+  for (; bits != 0; bits &= bits - 1) all.push_back(static_cast<shard_id>(std::countr_zero(bits)));
+  return all;
+}
+
+std::shared_ptr<storage::journal_record> head_of(const storage::journal_record& r) {
+  auto head = std::make_shared<storage::journal_record>();
+  copy_origin(*head, r);
+  head->partition = r.partition;
+  head->at = r.at;
+  head->subject = r.subject;
+  head->asker_span = r.asker_span;
+  return head;
+}
+
+std::vector<storage::stored_message> last_messages(const storage::journal_record& r, std::size_t count) {
+  return {r.messages.end() - static_cast<std::ptrdiff_t>(count), r.messages.end()};
+}
+
+void reset_pending(aggregate_lock& lock) {
+  lock.pending = {};
+  ++lock.resets;
+}
+
+storage::outbox_ref stored_ref(const intent& i) noexcept {
+  return {{i.lock->subject.context, i.step.request.record->partition}, {i.stored, 0}};
+}
+
+}  // namespace
+
+transaction_manager::transaction_manager(const step_dependencies& shared, telemetry::metrics& metrics)
+    : shared_(shared),
+      epoch_(shared.journal.durable()),
+      repeats_(metrics.make_counter("crema_chain_repeats_total", "Attempts of chains that were aborted and run again")),
+      dropped_(metrics.make_counter("crema_steps_dropped_total", "Pending steps of chains that did not commit")),
+      broken_promises_(metrics.make_counter("crema_overlap_violations_total", "Overlapping steps that their rule refused at the commit")) {
+  for (const auto& c : shared.system.contexts)
+    waits_.push_back(c.state == nullptr ? telemetry::counter()
+                                        : metrics.make_counter("crema_conflicts_total", "Commands that had to wait for another chain",
+                                                               {{"context", c.name}}));
+}
+
+void transaction_manager::recover() {
+  for (auto& r : storage::read_open_records(*shared_.store.read(), shared_.types)) {
+    if (r->intent) {
+      recover_intent(std::move(r));
+      continue;
+    }
+    const auto c = verdicts_[r->sequence] = shared_chains_[*r->verdict] = new_chain(*r->verdict, {}, r->subject);
+    c->state = chain::phase::committed;
+    c->verdict = r->open_ref();
+    for (const auto& partner : r->partners) c->shards |= bit_of(partner.shard);
+    c->shards &= ~bit_of(shared_.settings.place.shard);
+  }
+}
+
+// The age of its chain is not stored. As the youngest, it is the one to give way.
+void transaction_manager::recover_intent(std::shared_ptr<storage::journal_record> r) {
+  auto& stored = *r->intent;
+  const auto known = stored.chain ? shared_chains_.find(*stored.chain) : shared_chains_.end();
+  const auto c = known != shared_chains_.end()
+                     ? known->second
+                     : new_chain(stored.chain.value_or(storage::chain_id{}), {std::numeric_limits<std::int64_t>::max()}, stored.root);
+  auto lock = find_lock(r->subject);
+  if (!lock) {
+    const std::lock_guard table(table_mutex_);
+    lock = new_lock(r->subject);
+  }
+  prepared_step step{.request = {.record = head_of(*r)}, .effects = stored.effects.size()};
+  step.request.record->events = std::move(stored.events);
+  step.request.record->messages = std::move(stored.effects);
+  attach(*c, {lock, std::move(step), std::move(stored.command), nullptr, r->sequence});
+  c->stored_intents.insert({shared_.settings.place.shard, r->sequence});
+  if (stored.chain)
+    shared_chains_[c->id] = c;
+  else
+    carry_out(*c, r->root.value_or(storage::record_ref{}));
+}
+
+void transaction_manager::clear() {
+  const std::lock_guard held(mutex_);
+  for (const auto& [id, c] : std::exchange(shared_chains_, {})) end(*c, chain::phase::aborted);
+  verdicts_.clear();
+}
+
+// Locks
+
+std::size_t transaction_manager::address_hash::operator()(const storage::address& a) const noexcept {
+  return process::mix(a.key.empty() ? a.id : storage::checksum(a.key, 0), a.context);
+}
+
+bool transaction_manager::same_aggregate::operator()(const storage::address& a, const storage::address& b) const noexcept {
+  return a.context == b.context && a.key == b.key && (!a.key.empty() || a.id == b.id);
+}
+
+lock_ptr transaction_manager::find_lock(const storage::address& a) {
+  const std::lock_guard table(table_mutex_);
+  const auto at = locks_.find(a);
+  return at == locks_.end() ? nullptr : at->second.lock();
+}
+
+bool transaction_manager::has_lock_among(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where) {
+  if (const auto at = aggregates.lower_bound({where.context, 0}); at == aggregates.end() || at->first != where.context) return false;
+  const std::lock_guard table(table_mutex_);
+  return std::ranges::any_of(locks_, [&](const auto& lock) {
+    return aggregates.contains({lock.first.context, lock.first.id}) && shared_.locations.lane_of(lock.first) == where;
+  });
+}
+
+// Under table_mutex_.
+lock_ptr transaction_manager::new_lock(const storage::address& a) {
+  lock_ptr lock(new aggregate_lock{a}, [this](const aggregate_lock* ended) {
+    const std::unique_ptr<const aggregate_lock> owned(ended);
+    const std::lock_guard table(table_mutex_);
+    if (const auto at = locks_.find(ended->subject); at != locks_.end() && at->second.expired()) locks_.erase(at);
+  });
+  locks_.erase(a);  // one that is ending may have had another number
+  locks_.emplace(a, lock);
+  shared_.contexts[a.context].recorded.add(a.id);  // its next activation looks for the lock
+  return lock;
+}
+
+// A successor starts only after the epoch has changed, so it finds every lock that was made here.
+lock_ptr transaction_manager::make_lock(const storage::address& a, const aggregate_state& committed, const fence& of_entity) {
+  const std::lock_guard table(table_mutex_);
+  if (!shared_.journal.accepts(of_entity)) return nullptr;
+  auto lock = new_lock(a);
+  lock->committed = lock->pending = committed;
+  return lock;
+}
+
+// Only a lock that was recovered lacks its state.
+void transaction_manager::load(aggregate_lock& lock, guard& held) {
+  if (lock.committed.fields) return;
+  held.unlock();
+  state_loader loader(shared_, shared_.system.contexts[lock.subject.context], lock.subject.id);
+  std::optional<aggregate_state> state;
+  while (!state) state = loader.advance();
+  held.lock();
+  if (!lock.committed.fields) lock.committed = std::move(*state);
+}
+
+lock_view transaction_manager::look(aggregate_lock& lock, const chain* own, aggregate_state& committed) {
+  guard held(mutex_);
+  load(lock, held);
+  committed = lock.committed;
+  auto others = lock.intents.size(), exclusive = lock.exclusive;
+  if (own != nullptr && others > 0)
+    for (const auto& i : own->intents)
+      if (i.lock.get() == &lock) --others, exclusive -= i.command ? 0U : 1U;
+  return {others != lock.intents.size(), others != 0, exclusive != 0, lock.added};
+}
+
+aggregate_state transaction_manager::pending_state(aggregate_lock& lock) {
+  guard held(mutex_);
+  if (lock.intents.empty()) lock.pending = lock.committed;
+  if (lock.pending.fields) return lock.pending;
+  struct copied_intent {
+    storage::journal_record record;
+    value command;
+  };
+  std::vector<copied_intent> all;
+  for (const auto* const i : lock.intents) all.push_back({*i->step.request.record, i->command});
+  auto state = lock.committed;
+  const auto seen = std::pair(lock.added, lock.resets);
+  held.unlock();
+  for (const auto& [record, command] : all) state = repeat(record, 0, command, state).step.after;
+  held.lock();
+  if (seen == std::pair(lock.added, lock.resets)) lock.pending = state;
+  return state;
+}
+
+// Waiters are served oldest first, so only the oldest can be older than a holder that is not already marked.
+void transaction_manager::await_release(aggregate_lock& lock, std::uint64_t released, caf::actor entity, aggregate_lock::queue waiting) {
+  const std::lock_guard held(mutex_);
+  lock.waiting = std::move(waiting);
+  lock.waiter = std::move(entity);
+  if (const auto oldest = lock.waiting.oldest) {
+    std::vector<chain_ptr> holders{lock.waiting.deciding};
+    for (const auto* const i : lock.intents)
+      if (i->owner->age > oldest->age) holders.push_back(i->owner->shared_from_this());
+    for (const auto& holder : holders)
+      if (holder && holder->age > oldest->age) add_conflicts(holder, chain::blocks_older);
+  }
+  if (lock.waiter && lock.released != released) send_to(std::exchange(lock.waiter, nullptr), locks_changed{});
+}
+
+void transaction_manager::note_wait(std::uint16_t context, const chain_ptr& waiter, const caf::actor& entity) {
+  waits_[context].add();
+  if (!waiter) return;
+  const std::lock_guard held(mutex_);
+  if (waiter->is_open()) waiter->watchers.push_back(entity);
+  add_conflicts(waiter, chain::waits);
+}
+
+// Wound-wait, where a wound takes effect only if its victim waits, too.
+void transaction_manager::add_conflicts(const chain_ptr& c, std::uint8_t conflicts) {
+  const auto before = c->conflicts.fetch_or(conflicts);
+  if (!c->is_open() || (before | conflicts) == before) return;
+  if (!has_root_here(*c)) return send_to(shared_.directory.ask_server.get(), chain_has_conflict{c});
+  if ((before | conflicts) != (chain::waits | chain::blocks_older)) return;
+  c->must_repeat = true;
+  abort_locked(*c);
+}
+
+// Chains
+
+chain_age transaction_manager::next_age() noexcept { return {shared_.time.wall().ms, ++last_number_, shared_.settings.place.shard}; }
+
+chain_ptr transaction_manager::new_chain(const storage::chain_id& id, chain_age age, const storage::address& root) const {
+  return std::make_shared<chain>(id, age, storage::address{root.context, root.id, {}}, shared_.time.steady_ms());
+}
+
+chain_ptr transaction_manager::begin(const storage::address& root, chain_age age, caf::actor entity) {
+  auto c = new_chain({shared_.settings.place.shard, epoch_, ++last_number_}, age, root);
+  c->root_entity = std::move(entity);
+  return c;
+}
+
+bool transaction_manager::add(chain& to, intent step, const lock_view& seen) {
+  const std::lock_guard held(mutex_);
+  auto& lock = *step.lock;
+  if (!to.is_open() || lock.added != seen.added || !step.step.before.is_same(lock.intents.empty() ? lock.committed : lock.pending))
+    return false;
+  lock.pending = step.step.after;
+  attach(to, std::move(step));
+  return true;
+}
+
+void transaction_manager::attach(chain& to, intent step) {
+  auto& i = to.intents.emplace_back(std::move(step));
+  i.owner = &to;
+  i.lock->intents.push_back(&i);
+  i.lock->exclusive += i.command ? 0U : 1U;
+  ++i.lock->added;
+  to.has_steps = true;
+}
+
+// Prepares a step for another state than it was decided on. One that may overlap is decided again. If that breaks its author's promise, the
+// step keeps its events.
+transaction_manager::repeated_step transaction_manager::repeat(const storage::journal_record& r, std::size_t effects, const value& command,
+                                                               const aggregate_state& before) const {
+  const auto& context = shared_.system.contexts[r.subject.context];
+  const process::step_label label{command ? command.type().name : "commit", context.name, r.subject.id,
+                                  std::bit_cast<std::uint64_t>(r.trace.span_id)};
+  const step_builder builder(shared_, context, label);
+  const auto prepare = [&](const std::vector<value>& events, std::vector<storage::stored_message> own) {
+    return builder.prepare(head_of(r), before, events, builder.folded(before.fields, events), std::move(own));
+  };
+  if (!command) return {prepare(r.events, last_messages(r, effects))};
+  try {
+    reference_data::reading references(*shared_.references, nullptr);
+    const auto o = builder.decide(before, command, {r.at, {}, r.subject.id, false, nullptr, {}, &references, r.principal}, r.trace);
+    if (o && o->asks.empty() && o->events.empty() == r.events.empty() && !references.needs() && !references.failure())
+      return {prepare(o->events, builder.effects_of(r, *o))};
+  } catch (const std::exception&) {}  // like a refusal
+  return {prepare(r.events, last_messages(r, effects)), true};
+}
+
+// Returns true once each step continues from the state that precedes it in this commit. Returns false if the chain has ended meanwhile, or
+// must not commit.
+bool transaction_manager::bring_up_to_date(chain& c, guard& held, bool is_committed) {
+  for (auto at = c.intents.begin(); c.is_open() && at != c.intents.end();) {
+    const auto lock = at->lock;
+    const auto earlier = std::find_if(std::make_reverse_iterator(at), c.intents.rend(), [&](const intent& i) { return i.lock == lock; });
+    const auto& expected = earlier != c.intents.rend() ? earlier->step.after : lock->committed;
+    if (expected.fields && at->step.before.is_same(expected)) {
+      ++at;
+      continue;
+    }
+    if (!expected.fields) {
+      load(*lock, held);
+    } else {
+      const auto [before, record, effects, command] = std::tuple(expected, *at->step.request.record, at->step.effects, at->command);
+      held.unlock();
+      auto repeated = repeat(record, effects, command, before);
+      held.lock();
+      if (!c.is_open()) return false;
+      if (repeated.breaks_promise) {
+        broken_promises_.add();
+        telemetry::log(telemetry::level::error,
+                       is_committed ? "a command that is declared to overlap was refused at its commit; its first decision is recorded"
+                                    : "a command that is declared to overlap was refused at its commit; its chain runs again",
+                       {{"aggregate", shared_.system.contexts[lock->subject.context].name + "/" + std::to_string(lock->subject.id)},
+                        {"command", std::string(command.type().name)}});
+        if (!is_committed) return false;
+      }
+      at->step = std::move(repeated.step);
+    }
+    at = c.intents.begin();  // others may have committed meanwhile
+  }
+  return c.is_open();
+}
+
+// The messages leave under mutex_, so that those of one aggregate keep their order whoever commits its steps.
+transaction_manager::commit_result transaction_manager::append(std::span<const placed_step> steps, timestamp at) {
+  std::vector<append_request*> requests;
+  requests.reserve(steps.size());
+  for (const auto& [lock, step] : steps) {
+    auto& request = *requests.emplace_back(&step->request);
+    auto& r = *request.record;
+    const auto earlier = std::find_if(steps.rend() - std::ssize(requests) + 1, steps.rend(),
+                                      [&r](const placed_step& other) { return other.step->request.record->subject == r.subject; });
+    const auto& before = earlier != steps.rend() ? earlier->step->after : lock ? lock->committed : step->before;
+    r.at = at;
+    if (r.writes_row()) r.previous = before.last_sequence;  // the journal sets it if that record is among these
+    step->after.last_sequence = before.last_sequence;
+    step->after.created = before.version == 0 && !r.events.empty() && shared_.keeps_creation_times ? at : before.created;
+    request.derived.row.header.created = step->after.created;
+    request.derived.pinned = lock;
+    shared_.contexts[r.subject.context].recorded.add(r.subject.id);  // first: its next activation looks for its row
+    if (auto& first = requests.front()->on_durable; shared_.system.contexts[r.subject.context].is_reference_data && !r.events.empty())
+      first.insert(first.begin(), [all = shared_.references] { all->note_change(); });
+  }
+  if (!shared_.dispatcher.timer_names().append_all(requests)) return {};
+
+  for (const auto& [lock, step] : steps) {
+    const auto& r = *step->request.record;
+    if (r.writes_row()) step->after.last_sequence = r.sequence;
+    if (lock && r.writes_row()) lock->committed = step->after;
+    shared_.dispatcher.dispatch_all(r);
+  }
+  return {false, requests.front()->record, requests.back()->record->sequence};
+}
+
+transaction_manager::commit_result transaction_manager::commit(const chain_ptr& of, const lock_ptr& lock, const lock_view& seen,
+                                                               prepared_step& own) {
+  auto& r = *own.request.record;
+  const placed_step first{lock, &own};
+  if (!of && !lock) return append({&first, 1}, r.at);
+  guard held(mutex_);
+  if (of && !bring_up_to_date(*of, held, false)) return {true};
+  if (lock && (lock->added != seen.added || !own.before.is_same(lock->committed))) return {true};
+  if (lock) reset_pending(*lock);
+  if (!of) return append({&first, 1}, r.at);
+
+  std::vector<placed_step> steps;
+  steps.reserve(1 + of->intents.size());
+  steps.push_back(first);
+  for (auto& i : of->intents) steps.push_back({i.lock, &i.step});
+  std::uint64_t to_tell = 0;
+  for (const auto& stored : of->stored_intents) {
+    r.partners.push_back(stored);
+    own.request.not_before = std::max(own.request.not_before, stored.sequence + 1);
+    to_tell |= bit_of(stored.shard);
+  }
+  if (to_tell != 0) {
+    r.verdict = of->id;
+    own.request.deferrable = false;
+    own.request.on_durable.push_back([this, id = of->id] { send_to(shared_.directory.ask_client.get(), chain_committed{id}); });
+  }
+  auto done = append(steps, r.at);
+  if (!done.root) return done;
+  end(*of, chain::phase::committed);
+  of->verdict = r.open_ref();
+  if (to_tell != 0)
+    verdicts_[r.sequence] = of;
+  else if (of->shards != 0)
+    shared_chains_.erase(of->id);
+  of->shards = to_tell;
+  return done;
+}
+
+// Steps that overlap commute, so the pending state stays right when one of them commits.
+void transaction_manager::end(chain& c, chain::phase as) {
+  c.state = as;
+  for (auto& i : c.intents) {
+    auto& lock = *i.lock;
+    lock.intents.erase(std::ranges::find(lock.intents, &i));
+    lock.exclusive -= i.command ? 0U : 1U;
+    if (as == chain::phase::aborted) reset_pending(lock);
+    ++lock.released;
+    if (lock.waiter) send_to(std::exchange(lock.waiter, nullptr), locks_changed{});
+  }
+  c.intents.clear();
+  c.watchers.clear();
+  c.root_entity = nullptr;
+}
+
+void transaction_manager::abort(chain& c) {
+  if (!c.is_open()) return;
+  const std::lock_guard held(mutex_);
+  abort_locked(c);
+}
+
+// No record commits the chain, and none ever will, so other shards may learn of this at once. If they do not, they inquire.
+void transaction_manager::abort_locked(chain& c) {
+  if (!c.is_open()) return;
+  const auto keeps_alive = c.shared_from_this();
+  for (const auto& i : c.intents) {
+    dropped_.add();
+    if (i.stored == 0) continue;
+    const auto r = shared_.records.new_record(i.lock->subject);
+    r->partition = i.step.request.record->partition;
+    r->consumed = {stored_ref(i)};
+    copy_origin(*r, *i.step.request.record);
+    append_request request{.record = r, .deferrable = true};
+    request.derived.pinned = i.lock;
+    shared_.journal.append(std::move(request));
+  }
+  if (c.must_repeat) c.watchers.push_back(c.root_entity);
+  const auto watchers = std::move(c.watchers);
+  end(c, chain::phase::aborted);
+  for (const auto& entity : watchers) send_to(entity, locks_changed{});
+  if (has_root_here(c) && c.shards != 0) send_to(shared_.directory.ask_client.get(), chain_aborted{c.id, c.shards});
+  shared_chains_.erase(c.id);
+}
+
+// As an asker of other shards
+
+bool transaction_manager::leave_for(const chain_ptr& c, shard_id to) {
+  const std::lock_guard held(mutex_);
+  if (!c->is_open()) return false;
+  c->shards |= bit_of(to);
+  shared_chains_.try_emplace(c->id, c);
+  return true;
+}
+
+void transaction_manager::add_stored_intents(chain& c, std::span<const storage::record_ref> stored) {
+  const std::lock_guard held(mutex_);
+  if (stored.empty() || !c.is_open()) return;
+  c.stored_intents.insert(stored.begin(), stored.end());
+  for (const auto& one : stored) c.shards |= bit_of(one.shard);
+  c.has_steps = true;
+}
+
+bool transaction_manager::may_commit(const storage::chain_id& id, shard_id from, std::uint8_t conflicts) {
+  const std::lock_guard held(mutex_);
+  const auto at = shared_chains_.find(id);
+  if (at == shared_chains_.end()) return false;
+  const auto c = at->second;
+  if (c->is_open()) c->shards |= bit_of(from);
+  add_conflicts(c, conflicts);
+  return true;
+}
+
+std::vector<transaction_manager::unconfirmed_verdict> transaction_manager::unconfirmed_verdicts(std::optional<storage::chain_id> only) {
+  const std::lock_guard held(mutex_);
+  std::vector<unconfirmed_verdict> all;
+  const auto add = [&](const chain& c) {
+    if (c.state == chain::phase::committed && c.verdict.id.sequence < shared_.journal.durable())
+      all.push_back({c.id, c.verdict.id.sequence, c.shards});
+  };
+  if (!only)
+    for (const auto& [sequence, c] : verdicts_) add(*c);
+  else if (const auto at = shared_chains_.find(*only); at != shared_chains_.end())
+    add(*at->second);
+  return all;
+}
+
+void transaction_manager::confirm(shard_id by, std::span<const storage::chain_id> chains) {
+  std::vector<storage::outbox_ref> ended;
+  std::vector<verdict_deadline> answers;
+  guard held(mutex_);
+  for (const auto& id : chains) {
+    const auto at = shared_chains_.find(id);
+    if (at == shared_chains_.end() || at->second->state != chain::phase::committed || (at->second->shards &= ~bit_of(by)) != 0) continue;
+    const auto c = std::move(shared_chains_.extract(at).mapped());
+    verdicts_.erase(ended.emplace_back(c->verdict).id.sequence);
+    for (const auto& answer : c->answers) answers.push_back(answer.lock());
+  }
+  held.unlock();
+  for (const auto& answer : answers)
+    if (answer) std::exchange(answer->tell, nullptr)(std::move(answer->response));
+  if (ended.empty()) return;
+  const auto r = shared_.records.new_record({});
+  r->consumed = std::move(ended);
+  shared_.journal.append({.record = r, .deferrable = true});
+}
+
+void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseconds time_left, command_response response,
+                                               response_handler tell) {
+  guard held(mutex_);
+  const auto at = verdicts_.find(sequence);
+  if (at == verdicts_.end()) return held.unlock(), tell(std::move(response));
+  const verdict_deadline waiting(new delayed_answer{std::move(response), std::move(tell)}, [this, c = at->second](delayed_answer* ended) {
+    const std::unique_ptr<delayed_answer> answer(ended);
+    if (!answer->tell) return;
+    guard looking(mutex_);
+    answer->response.pending_shards = shards_in(c->shards);
+    looking.unlock();
+    answer->tell(std::move(answer->response));
+  });
+  at->second->answers.push_back(waiting);
+  held.unlock();
+  if (const auto client = shared_.directory.ask_client.get()) send_after(client, std::min(time_left / 2, verdict_wait_max), waiting);
+}
+
+// As a partner of other shards
+
+chain_ptr transaction_manager::join(const storage::chain_id& id, chain_age age, const storage::address& root) {
+  const std::lock_guard held(mutex_);
+  auto at = shared_chains_.find(id);
+  if (at == shared_chains_.end() && id.shard != shared_.settings.place.shard)
+    at = shared_chains_.emplace(id, new_chain(id, age, root)).first;
+  if (at == shared_chains_.end() || at->second->age != age) return nullptr;  // a recovered chain has lost its age
+  ++at->second->open_asks;
+  return at->second;
+}
+
+std::optional<transaction_manager::stored_steps> transaction_manager::leave(chain& c, std::optional<storage::record_ref> reservation) {
+  const std::lock_guard held(mutex_);
+  stored_steps result;
+  --c.open_asks;
+  if (!c.is_open()) return std::nullopt;
+  if (has_root_here(c)) return result;
+  for (auto& i : c.intents) {
+    if (i.stored != 0 || !reservation) continue;
+    const auto& step = *i.step.request.record;
+    const auto r = head_of(step);
+    r->previous = i.step.before.last_sequence;
+    r->version = i.lock->committed.version;
+    r->intent = storage::intent{c.id, c.root, *reservation, i.command, step.events, last_messages(step, i.step.effects)};
+    if (!shared_.journal.append({.record = r, .deferrable = true})) return std::nullopt;
+    c.stored_intents.insert({shared_.settings.place.shard, result.last_appended = i.stored = r->sequence});
+  }
+  result.all = c.stored_intents;
+  if (c.intents.empty() && c.open_asks == 0) abort_locked(c);  // nothing is left to end here
+  return result;
+}
+
+bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root) {
+  guard held(mutex_);
+  const auto at = shared_chains_.find(id);
+  if (at == shared_chains_.end() || has_root_here(*at->second)) return true;
+  const auto c = at->second;
+  if (!root) return abort_locked(*c), true;
+  held.unlock();
+  return carry_out(*c, *root);
+}
+
+bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
+  guard held(mutex_);
+  if (!bring_up_to_date(c, held, true)) return true;
+  std::vector<placed_step> steps;
+  for (auto& i : c.intents) {
+    assert_that(i.stored != 0, "a chain commits only after all of its intents in other shards are durable");
+    auto& request = i.step.request;
+    request.record->consumed = {stored_ref(i)};
+    if (root.sequence != 0) request.record->root = root;
+    request.not_before = root.sequence + 1;
+    request.deferrable = false;
+    steps.push_back({i.lock, &i.step});
+  }
+  if (!steps.empty() && !append(steps, shared_.records.now()).root) return false;
+  end(c, chain::phase::committed);
+  shared_chains_.erase(c.id);
+  return true;
+}
+
+std::vector<chain_ptr> transaction_manager::joined_chains() {
+  const std::lock_guard held(mutex_);
+  std::vector<chain_ptr> all;
+  for (const auto& [id, c] : shared_chains_)
+    if (!has_root_here(*c)) all.push_back(c);
+  return all;
+}
+
+// Reports
+
+std::vector<transaction_manager::hold> transaction_manager::holds() {
+  std::vector<lock_ptr> locks;
+  {
+    const std::lock_guard table(table_mutex_);
+    for (const auto& [subject, lock] : locks_) locks.push_back(lock.lock());
+  }
+  std::erase(locks, nullptr);
+  const auto now = shared_.time.wall();
+  const std::lock_guard held(mutex_);
+  std::vector<hold> all;
+  for (const auto& lock : locks) {
+    const auto& [waiting, oldest, deciding] = lock->waiting;
+    if (deciding) all.push_back({lock->subject, deciding, {now.ms - (shared_.time.steady_ms() - deciding->since_ms)}, waiting, oldest});
+    for (const auto* const i : lock->intents)
+      all.push_back({lock->subject, i->owner->shared_from_this(), i->step.request.record->at, waiting, oldest});
+  }
+  return all;
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,86 @@
+// The journal appends the records of a chain together: linked with each other, and in one commit.
+#include <catch2/catch.hpp>
+
+#include "actors/runtime/journal.hpp"
+#include "tests/storage/small_system.hpp"
+
+namespace crema::actors::append_all_test {
+
+namespace {
+
+using storage::record_ref;
+
+append_request step_of(std::uint64_t cup, std::size_t events = 1) {
+  return {.record = std::make_shared<storage::journal_record>(small::hand::step(small::cups, cup, std::vector(events, small::filled(1))))};
+}
+
+append_request asked_step_of(std::uint64_t cup) {
+  auto request = step_of(cup);
+  request.record->asker_span = 1;
+  return request;
+}
+
+struct pumped_journal {
+  template <class... Request>
+  bool append_all(Request... requests) {
+    return log.append_all(std::vector<append_request*>{&requests...});
+  }
+  storage::record_ptr stored(std::uint64_t sequence) {
+    while (log.pump()) {}
+    auto r = storage::read_record(*disk->read(), sequence, small::the_types());
+    REQUIRE(r);
+    return r;
+  }
+
+  std::unique_ptr<storage::store> disk = storage::make_memory_store();
+  runtime_settings settings;
+  system_clock time;
+  telemetry::metrics metrics;
+  journal log{*disk, small::the_system(), settings, time, metrics};
+};
+
+}  // namespace
+
+TEST_CASE("append_all: the root comes first, and it and its partners name each other") {
+  pumped_journal j;
+  auto root = step_of(1, 2);
+  root.not_before = 10;
+  root.record->partners = {{1, 9}};  // an intent in another shard
+  REQUIRE(j.append_all(std::move(root), asked_step_of(2), asked_step_of(3), asked_step_of(2)));
+  CHECK(j.stored(10)->partners == std::vector<record_ref>{{1, 9}, {0, 12}, {0, 13}, {0, 14}});
+  CHECK_FALSE(j.stored(10)->root.has_value());
+  for (const std::uint64_t partner : {12U, 13U, 14U}) CHECK(j.stored(partner)->root == record_ref{0, 10});
+  CHECK(j.stored(13)->previous == 0);
+  CHECK(j.stored(14)->previous == 12);
+}
+
+TEST_CASE("append_all: steps whose root is in another shard keep that root") {
+  pumped_journal j;
+  auto first = asked_step_of(2), second = asked_step_of(3);
+  first.record->root = second.record->root = record_ref{1, 9};
+  REQUIRE(j.append_all(std::move(first), std::move(second)));
+  CHECK(j.stored(1)->partners.empty());
+  CHECK(j.stored(2)->root == record_ref{1, 9});
+}
+
+TEST_CASE("append_all: if one record is refused, then none is appended") {
+  pumped_journal j;
+  auto stale = asked_step_of(2);
+  stale.guard = fence{{small::cups, 2}, 1};
+  j.log.set_epoch(stale.guard->where, 2);
+  CHECK_FALSE(j.append_all(step_of(1), std::move(stale)));
+  CHECK(j.log.next_sequence() == 1);
+  CHECK_FALSE(j.log.pump());
+}
+
+TEST_CASE("append_all: the limit of a commit never divides a chain") {
+  pumped_journal j;
+  j.settings.batch_items_max = 2;
+  REQUIRE(j.append_all(step_of(7)));
+  REQUIRE(j.append_all(step_of(1), asked_step_of(2), asked_step_of(3)));
+  REQUIRE(j.append_all(step_of(8)));
+  REQUIRE(j.log.pump());
+  CHECK(storage::next_sequence(*j.disk->read()) == 5);
+}
+
+}  // namespace crema::actors::append_all_test

@@ -1,0 +1,645 @@
+// The promises of docs/transactions.md, within one shard and across three. The accounts of a small bank run scripts of asks.
+#include <caf/scheduler/test_coordinator.hpp>
+#include <caf/send.hpp>
+#include <crema/system_builder.hpp>
+#include <nlohmann/json.hpp>
+
+#include "actors/messaging/ask_message.hpp"
+#include "actors/supervision/services.hpp"
+#include "core/encoding/json.hpp"
+#include "testkit/rng.hpp"
+#include "tests/actors/stepped_shards.hpp"
+
+namespace crema::transactions_test {
+
+using namespace std::chrono_literals;
+using actors::ask_message;
+using Catch::Contains;
+using nlohmann::json;
+
+struct branch {
+  std::int64_t branch = 0;
+  static field_list fields() { return {field<&branch::branch>("branch")}; }
+};
+struct amount {
+  std::int64_t amount = 0;
+  static field_list fields() { return {field<&amount::amount>("amount")}; }
+};
+struct balance {
+  std::int64_t balance = 0;
+  static field_list fields() { return {field<&balance::balance>("balance")}; }
+};
+/// The balance in the last reply that a script got from an account.
+struct seen {
+  std::int64_t seen = 0;
+  static field_list fields() { return {field<&seen::seen>("seen")}; }
+};
+struct instruction {
+  std::string verb;
+  std::int64_t at = 0, amount = 0, next = 0;
+  static field_list fields() {
+    return {field<&instruction::verb>("verb"), field<&instruction::at>("at"), field<&instruction::amount>("amount"),
+            field<&instruction::next>("next")};
+  }
+};
+struct step : facts<instruction> {};
+struct script {
+  std::vector<step> steps;
+  std::int64_t after_ms = 0;  ///< > 0: a timer starts it
+  static field_list fields() { return {field<&script::steps>("steps").items(0, 16), field<&script::after_ms>("afterMs")}; }
+};
+
+struct account : state<"account", branch, balance, seen> {};
+struct opened : event<"Opened", branch, balance> {};
+struct changed : event<"Changed", amount, balance, seen> {};
+struct open_account : command<"open_account", branch> {};
+/// Asks for each step in turn, and then changes the account's own balance.
+struct perform : command<"perform", amount, script> {};
+/// Changes the balance, and is declared to overlap.
+struct tally : command<"tally", amount> {};
+struct show_balance : command<"show_balance"> {};
+
+struct clerk : state<"clerk"> {};
+struct approve : command<"approve"> {};
+struct decline : command<"decline"> {};
+
+struct audit : state<"audit", balance> {};
+struct audited : event<"Audited", balance> {};
+struct audit_change : command<"audit_change", amount> {};
+struct turnover : row<"turnover", amount> {};
+
+constexpr std::int64_t opening_balance = 100;
+constexpr auto clerk_time = 300ms;
+
+step change(std::int64_t at, std::int64_t by) { return {{instruction{"change", at, by}}}; }
+step change_overlapping(std::int64_t at, std::int64_t by) { return {{instruction{"tally", at, by}}}; }
+step change_by_timer(std::int64_t at, std::int64_t by) { return {{instruction{"timer", at, by}}}; }
+/// The account `at` asks the account `to` in its turn.
+step forward(std::int64_t at, std::int64_t to, std::int64_t sum) { return {{instruction{"forward", at, sum, to}}}; }
+step look_at(std::int64_t at) { return {{instruction{"look", at}}}; }
+/// The root's clerk answers after `clerk_time`.
+const step approval{{instruction{"approve"}}}, refusal{{instruction{"decline"}}};
+
+perform changing(std::int64_t by, std::vector<step> steps = {}, std::chrono::milliseconds after = {}) {
+  return compose<perform>(amount{by}, script{std::move(steps), after.count()});
+}
+
+result<outcome> ask_for(const step& s) {
+  if (s.verb == "change") return ask(changing(s.amount)).at(s.at);
+  if (s.verb == "tally") return ask<tally>(amount{s.amount}).at(s.at);
+  if (s.verb == "timer") return ask(changing(s.amount, {}, 100ms)).at(s.at);
+  if (s.verb == "forward") return ask(changing(-s.amount, {change(s.next, s.amount)})).at(s.at);
+  if (s.verb == "look") return ask(show_balance{}).at(s.at);
+  if (s.verb == "approve") return ask(approve{});
+  return ask(decline{});
+}
+
+result<outcome> record_change(const account& s, std::int64_t by, const given& g) {
+  if (s.balance + by < 0) return rejection::conflict("Not enough money.");
+  const auto replies = g.replies_of<changed>();
+  return record_event<changed>(amount{by}, balance{s.balance + by}, seen{replies.empty() ? 0 : replies.back().balance});
+}
+
+result<outcome> decide(const account&, const open_account& c, const given&) { return record_event<opened>(c, balance{opening_balance}); }
+result<outcome> decide(const account& s, const perform& c, const given& g) {
+  if (c.after_ms > 0) return nothing().then_after(std::chrono::milliseconds(c.after_ms), changing(c.amount, c.steps));
+  return g.replies.size() < c.steps.size() ? ask_for(c.steps[g.replies.size()]) : record_change(s, c.amount, g);
+}
+result<outcome> decide(const account& s, const tally& c, const given& g) { return record_change(s, c.amount, g); }
+result<outcome> decide(const account& s, const show_balance&, const given&) { return nothing().answering<changed>(s, amount{}); }
+result<outcome> decide(const clerk&, const approve&, const given&) { return nothing(); }
+result<outcome> decide(const clerk&, const decline&, const given&) { return rejection::conflict("Declined."); }
+result<outcome> decide(const audit& s, const audit_change& c, const given&) { return record_event<audited>(balance{s.balance + c.amount}); }
+
+void apply(rows<turnover>& all, const changed& e, const event_meta& m) {
+  all.upsert(m.id, [&](turnover& t) { t.amount += e.amount; });
+}
+
+system_declaration declare_bank() {
+  system_builder s("bank");
+  s.context<account>("account", "account", "accounts")
+      .handles<open_account, perform, tally, show_balance>()
+      .records<opened, changed>()
+      .asks<perform, tally, show_balance, approve, decline>()
+      .overlaps<tally>()
+      .lives_with<open_account>(&branch::branch)
+      .on_create<open_account>();
+  s.context<clerk>("clerk", "clerk", "clerks").handles<approve, decline>();
+  s.context<audit>("audit", "audit", "audits").handles<audit_change>().records<audited>();
+  s.context("desk");
+  s.whenever<changed>().tell<audit_change>();
+  s.whenever<changed>().notify("desk", [](const changed& e) { return notification{"owner", std::to_string(e.amount)}; });
+  s.view<turnover>("desk", "turnover", "turnovers").per_aggregate().projects<changed>();
+  return std::move(s).build();
+}
+
+using answer = std::shared_ptr<testing::stepped_node::pending>;
+using by_account = std::map<std::uint64_t, std::int64_t>;
+
+/// "ok", "waits", or the detail of the rejection.
+std::string outcome_of(const answer& a) { return !a->done() ? "waits" : a->ok() ? "ok" : a->answer->refused->detail; }
+
+bool is_of_asks(const actors::message_batch& b) { return b.context == ask_message::to_server || b.context == ask_message::to_client; }
+
+bool carries(const actors::message_batch& b, ask_message::kind kind) {
+  return is_of_asks(b) && std::ranges::count(ask_message::decode(b.messages).items, kind, &ask_message::item::is) > 0;
+}
+
+actors::runtime_settings slow_clerks() {
+  actors::runtime_settings s;
+  s.contexts["clerk"].slow_min = s.contexts["clerk"].slow_max = clerk_time;
+  return s;
+}
+
+// Has the accounts 1 to 6. Account n is in the shard n modulo the number of shards.
+struct bank : testing::stepped_shards {
+  static constexpr std::uint64_t accounts = 6;
+
+  explicit bank(shard_id shards) : stepped_shards(declare_bank(), slow_clerks(), shards) {
+    for (std::uint64_t id = 1; id <= accounts; ++id)
+      REQUIRE(home(id).ask("account", {}, compose<open_account>(branch{static_cast<std::int64_t>(id)})).resource.id == id);
+    run_until_idle();
+  }
+
+  testing::stepped_node& home(std::uint64_t id) { return (*this)[static_cast<shard_id>(id % size())]; }
+  void pass(std::chrono::milliseconds time) { wait(time, 10ms); }
+  /// Runs as far as possible without time passing.
+  template <record Command>
+  answer begin(std::uint64_t id, Command c, std::chrono::milliseconds time_limit = 5s) {
+    auto sent = home(id).send("account", id, std::move(c), {}, {}, time_limit);
+    run_until_idle();
+    return sent;
+  }
+  void cut_off(shard_id shard) {
+    intercepts = [shard](const actors::message_batch& b) { return b.from != b.to && (b.from == shard || b.to == shard); };
+  }
+  void lose_all(ask_message::kind kind) {
+    intercepts = [kind](const actors::message_batch& b) { return carries(b, kind); };
+  }
+  void kill_partition_of(std::uint64_t id) {
+    auto& shared = home(id).shared();
+    caf::anon_send_exit(shared.directory.partition(shared.locations.lane_of({0, id, {}})).get(), caf::exit_reason::kill);
+  }
+
+  account row(std::uint64_t id) { return home(id).row<account>("account", id).value(); }
+  /// The accounts whose balance is not the opening one, with the difference.
+  by_account gains() {
+    by_account all;
+    for (const auto& [id, a] : rows<account>("account"))
+      if (a.balance != opening_balance) all[id] = a.balance - opening_balance;
+    return all;
+  }
+  std::vector<changed> changes_of(std::uint64_t id) {
+    std::vector<changed> all;
+    event_query every;
+    every.limit = 10000;
+    for (const auto& e : home(id).node().events(every).events)
+      if (const auto* const c = e.event.as<changed>(); c != nullptr && e.id == id) all.push_back(*c);
+    return all;
+  }
+  json holds(std::uint64_t id) {
+    auto all = json::array();
+    const auto report = home(id).node().holds({});
+    for (const auto& hold : report.at("holds"))
+      if (hold.at("aggregate") == "account/" + std::to_string(id)) all.push_back(hold);
+    return all;
+  }
+  /// The sum of all shards.
+  std::int64_t metric(const std::string& series) {
+    std::int64_t sum = 0;
+    for (shard_id shard = 0; shard < size(); ++shard) {
+      const auto text = (*this)[shard].node().metrics();
+      const auto at = text.find("\n" + series + " ");
+      REQUIRE(at != std::string::npos);
+      sum += std::stoll(text.substr(at + series.size() + 2));
+    }
+    return sum;
+  }
+
+  void check_no_trace() {
+    CHECK(gains().empty());
+    CHECK(rows<audit>("audit").empty());
+    CHECK(rows_in(storage::table::timers) + rows_in(storage::table::views) == 0);
+    for (std::uint64_t id = 1; id <= accounts; ++id) {
+      CHECK(changes_of(id).empty());
+      CHECK(home(id).sink->tries.empty());
+    }
+  }
+  /// Waits until all has ended. Checks that the events, the policy's receivers and the view agree with the rows, and returns gains().
+  by_account settle() {
+    intercepts = {};
+    wait(3s, 50ms);
+    for (std::uint64_t id = 1; id <= accounts; ++id) {
+      CAPTURE(id);
+      std::int64_t gain = 0;
+      for (const auto& e : changes_of(id)) {
+        CHECK(e.balance == opening_balance + (gain += e.amount));
+        CHECK(e.balance >= 0);
+      }
+      CHECK(row(id).balance == opening_balance + gain);
+      CHECK(home(id).row<audit>("audit", id).value_or(audit{}).balance == gain);
+      CHECK(home(id).view_row<turnover>(0, id).value_or(turnover{}).amount == gain);
+      CHECK(holds(id).empty());
+    }
+    CHECK(rows_in(storage::table::deadletters) == 0);
+    check_at_rest();
+    return gains();
+  }
+};
+
+/// Runs the test case in one shard, and again in three.
+shard_id each_layout() { return GENERATE(shard_id{1}, shard_id{3}); }
+
+// Whole or nothing
+
+TEST_CASE("transactions: a refused chain leaves no event, row, message, timer or notification, and nobody has seen one") {
+  bank b(each_layout());
+  const auto sent = b.begin(1, changing(-9, {change(2, 5), change_by_timer(3, 4), forward(4, 5, 1), refusal}));
+  b.pass(clerk_time - 10ms);
+  for (const auto id : {2U, 3U, 4U, 5U}) CHECK(b.holds(id).size() == 1);
+  b.check_no_trace();
+  CHECK(b.settle().empty());
+  CHECK(outcome_of(sent) == "Declined.");
+  b.check_no_trace();
+  CHECK(b.metric("crema_steps_dropped_total") == 4);
+}
+
+TEST_CASE("transactions: a chain that commits records each step once, with its messages, timers and notifications") {
+  bank b(each_layout());
+  const auto sent = b.begin(1, changing(-9, {change(2, 5), change_by_timer(3, 4), forward(4, 5, 1), approval}));
+  b.pass(clerk_time - 10ms);
+  b.check_no_trace();
+  CHECK(b.settle() == by_account{{1, -9}, {2, 5}, {3, 4}, {4, -1}, {5, 1}});
+  CHECK(outcome_of(sent) == "ok");
+  std::size_t notifications = 0;
+  for (shard_id shard = 0; shard < b.size(); ++shard) notifications += b[shard].sink->delivered.size();
+  CHECK(notifications == 5);
+}
+
+TEST_CASE("transactions: a refusal at any depth of a chain drops all of its steps") {
+  bank b(each_layout());
+  const auto sent = GENERATE(changing(-101, {forward(2, 3, 1)}),               // by the root
+                             changing(0, {change(4, 1), forward(2, 3, 101)}),  // in the middle
+                             changing(0, {change(4, 1), forward(2, 3, -101)}));
+  CHECK(outcome_of(b.begin(1, sent)) == "Not enough money.");
+  CHECK(b.settle().empty());
+  b.check_no_trace();
+}
+
+// Serializable decisions
+
+TEST_CASE("transactions: a pending credit cannot be spent") {
+  bank b(each_layout());
+  const bool commits = GENERATE(false, true), is_asked = GENERATE(false, true);
+  CAPTURE(b.size(), commits, is_asked);
+  (void)b.begin(1, changing(-50, {change(2, 50), commits ? approval : refusal}));
+  const auto spent = is_asked ? b.begin(3, changing(0, {change(2, -150)})) : b.begin(2, changing(-150));
+  b.pass(clerk_time - 10ms);
+  CHECK(outcome_of(spent) == "waits");
+  CHECK(b.settle() == (commits ? by_account{{1, -50}, {2, -100}} : by_account{}));
+  CHECK(outcome_of(spent) == (commits ? "ok" : "Not enough money."));
+}
+
+TEST_CASE("transactions: no refusal rests on a pending debit") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(100, {change(2, -100), refusal}));
+  const auto spent = b.begin(2, changing(-100));
+  CHECK(b.settle() == by_account{{2, -100}});
+  CHECK(outcome_of(spent) == "ok");
+}
+
+TEST_CASE("transactions: a chain that asks one partner again sees its own steps there") {
+  bank b(each_layout());
+  CHECK(outcome_of(b.begin(1, changing(0, {change(2, 50), change(2, -150), change(2, -1)}))) == "Not enough money.");
+  CHECK(outcome_of(b.begin(1, changing(0, {change(2, 50), forward(3, 2, 7), change(2, -150), look_at(2)}))) == "ok");
+  CHECK(b.row(1).seen == 7);
+  CHECK(b.settle() == by_account{{2, -93}, {3, -7}});
+  CHECK(b.changes_of(2).size() == 3);
+}
+
+TEST_CASE("transactions: a chain can read its own root, and cannot change it") {
+  bank b(each_layout());
+  CHECK(outcome_of(b.begin(1, changing(1, {forward(2, 1, 5)}))) == "This account cannot be changed by a request that it makes itself.");
+  CHECK(outcome_of(b.begin(1, changing(1, {look_at(1)}))) == "ok");
+  CHECK(b.row(1).seen == opening_balance);
+  CHECK(b.settle() == by_account{{1, 1}});
+}
+
+TEST_CASE("transactions: an ask that records nothing reads the committed state at once, and holds nothing") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(-50, {change(2, 50), approval}));
+  for (const auto held : {1, 2}) {  // the root, and its partner
+    CHECK(outcome_of(b.begin(3, changing(0, {look_at(held)}))) == "ok");
+    CHECK(b.row(3).seen == opening_balance);
+  }
+  const auto reader = b.begin(4, changing(0, {look_at(5), approval}));
+  CHECK(outcome_of(b.begin(5, changing(1))) == "ok");
+  CHECK(b.settle() == by_account{{1, -50}, {2, 50}, {5, 1}});
+  CHECK(outcome_of(reader) == "ok");
+}
+
+// Conflicts
+
+TEST_CASE("transactions: commands that wait for a pending step are handled in the order of their arrival") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(0, {change(2, 1), approval}));
+  for (const auto by : {2, 3, 4, 5}) {
+    (void)(by == 3 ? b.begin(3, changing(0, {change(2, by)})) : b.begin(2, changing(by)));
+    b.pass(10ms);
+  }
+  CHECK(b.settle() == by_account{{2, 15}});
+  for (std::int64_t by = 0; const auto& e : b.changes_of(2)) CHECK(e.amount == ++by);
+}
+
+TEST_CASE("transactions: only its deadline ends a request that waits, and durable messages wait without becoming dead letters") {
+  bank b(each_layout());
+  (void)b.begin(2, changing(2, {}, 100ms));
+  (void)b.begin(3, changing(-3, {change(2, 3)}, 100ms));
+  std::vector<step> slow(16, approval);
+  slow.front() = change(2, 1);
+  const auto holder = b.begin(1, changing(-1, slow), 10s);
+  const auto hasty = b.begin(2, changing(40), 1s), hasty_chain = b.begin(4, changing(0, {change(2, 50)}), 1s);
+  b.pass(900ms);
+  CHECK((!hasty->done() && !hasty_chain->done()));
+  b.pass(200ms);
+  for (const auto& late : {hasty, hasty_chain}) CHECK(late->answer.value().refused.value().kind == rejection_kind::timed_out);
+  b.pass(3s);
+  CHECK(b.gains().empty());
+  b.pass(3s);
+  CHECK(b.settle() == by_account{{1, -1}, {2, 6}, {3, -3}});
+  CHECK(outcome_of(holder) == "ok");
+}
+
+TEST_CASE("transactions: of two chains that wait for each other, the younger runs again unseen, and both succeed") {
+  bank b(each_layout());
+  const bool pay_each_other = GENERATE(false, true);
+  CAPTURE(b.size(), pay_each_other);
+  const auto older =
+      b.begin(1, changing(-3, pay_each_other ? std::vector{approval, change(2, 3)} : std::vector{change(3, 1), approval, change(4, 2)}));
+  b.pass(10ms);
+  const auto younger = b.begin(
+      2, changing(-30, pay_each_other ? std::vector{approval, change(1, 30)} : std::vector{change(4, 10), approval, change(3, 20)}));
+  b.pass(clerk_time + 10ms);
+  CHECK(outcome_of(older) == "ok");
+  CHECK(b.settle() == (pay_each_other ? by_account{{1, 27}, {2, -27}} : by_account{{1, -3}, {2, -30}, {3, 21}, {4, 12}}));
+  CHECK((outcome_of(younger) == "ok" && younger->answers == 1));
+  CHECK(b.metric("crema_chain_repeats_total") == 1);
+  CHECK_THAT(b.home(2).node().causal_tree(0, 2).dump(), Contains(R"("kind":"repeat")"));
+}
+
+TEST_CASE("transactions: a chain that makes an older one wait goes on, as long as it waits for no chain itself") {
+  bank b(each_layout());
+  const auto older = b.begin(1, changing(0, {approval, change(3, 1)}));
+  b.pass(100ms);
+  const auto younger = b.begin(2, changing(0, {change(3, 2), approval}));
+  CHECK(b.settle() == by_account{{3, 3}});
+  CHECK((older->ok() && younger->ok()));
+  CHECK(b.changes_of(3).at(0).amount == 2);
+  CHECK(b.metric("crema_chain_repeats_total") == 0);
+}
+
+TEST_CASE("transactions: given transfers in all directions and any order of the actors, then none fails and no money is made or lost") {
+  const auto shards = each_layout();
+  for (std::uint64_t seed = 1; seed <= 25; ++seed) {
+    CAPTURE(shards, seed);
+    bank b(shards);
+    testing::rng random(seed);
+    const auto step_at_random = [&] {
+      auto& n = b[static_cast<shard_id>(random.below(shards))];
+      if (auto& jobs = n.coordinator().jobs; !jobs.empty()) std::swap(jobs.front(), jobs[random.below(jobs.size())]);
+      return (random.one_in(5) ? n.commit() : n.step()) || b.step();
+    };
+    std::vector<std::pair<answer, by_account>> transfers;
+    for (int i = 0; i < 20; ++i) {
+      std::vector<std::uint64_t> ids{1, 2, 3, 4, 5, 6};
+      for (auto& id : ids) std::swap(id, ids[random.below(ids.size())]);
+      const auto second = static_cast<std::int64_t>(ids[1]), third = static_cast<std::int64_t>(ids[2]);
+      const auto sum = static_cast<std::int64_t>(1 + random.below(70));
+      const auto credit = random.one_in(2) ? change(second, sum) : change_overlapping(second, sum);
+      const auto passing_on = random.one_in(2) ? std::vector{credit, forward(second, third, sum)}
+                                               : std::vector{credit, change(third, sum), change(second, -sum)};
+      const bool passes_on = random.one_in(2);
+      transfers.emplace_back(b.home(ids[0]).send("account", ids[0], changing(-sum, passes_on ? passing_on : std::vector{credit})),
+                             by_account{{ids[0], -sum}, {ids[passes_on ? 2 : 1], sum}});
+      for (auto steps = random.below(20); steps > 0; --steps) (void)step_at_random();
+    }
+    while (step_at_random()) {}
+    b.pass(1s);
+    by_account expected;
+    for (const auto& [sent, moved] : transfers) {
+      REQUIRE(sent->answers == 1);
+      if (!sent->ok()) CHECK(outcome_of(sent) == "Not enough money.");
+      for (const auto& [id, sum] : moved) expected[id] += sent->ok() ? sum : 0;
+    }
+    std::erase_if(expected, [](const auto& gain) { return gain.second == 0; });
+    CHECK(b.settle() == expected);
+  }
+}
+
+// Overlap
+
+TEST_CASE("transactions: steps that may overlap do not wait for a slow chain, and their running totals are right however it ends") {
+  bank b(each_layout());
+  const bool commits = GENERATE(false, true);
+  CAPTURE(b.size(), commits);
+  (void)b.begin(1, changing(0, {change_overlapping(2, -10), commits ? approval : refusal}));
+  b.pass(10ms);
+  const auto as_slow = b.begin(3, changing(0, {change_overlapping(2, -20), approval}));
+  CHECK(outcome_of(b.begin(4, changing(0, {change_overlapping(2, -3)}))) == "ok");
+  CHECK(outcome_of(b.begin(2, compose<tally>(amount{-4}))) == "ok");
+  CHECK(b.gains() == by_account{{2, -7}});
+  b.pass(clerk_time);
+  CHECK(outcome_of(as_slow) == "ok");
+  CHECK(b.settle() == by_account{{2, commits ? -37 : -27}});
+  CHECK(b.metric(R"(crema_conflicts_total{context="account"})") + b.metric("crema_overlap_violations_total") == 0);
+}
+
+TEST_CASE("transactions: a step that may overlap waits if its decision depends on how a pending one ends") {
+  bank b(each_layout());
+  const bool commits = GENERATE(false, true), is_credit = GENERATE(false, true);
+  CAPTURE(b.size(), commits, is_credit);
+  (void)b.begin(1, changing(0, {change_overlapping(2, is_credit ? 60 : -60), commits ? approval : refusal}));
+  const auto dependent = b.begin(3, changing(0, {change_overlapping(2, is_credit ? -130 : -70)}));
+  CHECK(outcome_of(dependent) == "waits");
+  CHECK(outcome_of(b.begin(4, changing(0, {change_overlapping(2, -1)}))) == "ok");
+  (void)b.settle();
+  CHECK(outcome_of(dependent) == (commits == is_credit ? "ok" : "Not enough money."));
+}
+
+TEST_CASE("transactions: a step that may overlap and one that may not wait for each other") {
+  bank b(each_layout());
+  const auto [first, second] =
+      GENERATE(std::pair(change(2, 1), change_overlapping(2, 2)), std::pair(change_overlapping(2, 1), change(2, 2)));
+  (void)b.begin(1, changing(0, {first, approval}));
+  CHECK(outcome_of(b.begin(3, changing(0, {second}))) == "waits");
+  CHECK(b.settle() == by_account{{2, 3}});
+}
+
+TEST_CASE("transactions: a broken promise of overlap is counted, and in the root's shard its chain is decided again") {
+  bank b(each_layout());
+  // The second debit is covered with none of the earlier steps and with both, but not with the first alone.
+  (void)b.begin(1, changing(0, {change_overlapping(2, -100), approval}));
+  (void)b.begin(3, changing(0, {change_overlapping(2, 100), refusal}));
+  const auto second = b.begin(4, changing(0, {change_overlapping(2, -100), approval, approval}));
+  b.pass(2s);
+  CHECK(b.metric("crema_overlap_violations_total") == 1);
+  CHECK(outcome_of(second) == (b.size() == 1 ? "Not enough money." : "ok"));
+  CHECK(b.changes_of(2).size() == (b.size() == 1 ? 1 : 2));
+  b.check_at_rest();
+}
+
+// Failures
+
+TEST_CASE("transactions: a pending step outlives the partition of its aggregate, and is dropped with that of its root") {
+  bank b(each_layout());
+  const auto victim = GENERATE(1U, 2U);
+  CAPTURE(b.size(), victim);
+  const auto sent = b.begin(1, changing(-5, {change(2, 5), approval}));
+  b.kill_partition_of(victim);
+  b.pass(100ms);
+  const auto spent = b.begin(2, changing(victim == 2 ? -105 : -100));
+  CHECK(b.settle() == (victim == 2 ? by_account{{1, -5}, {2, -100}} : by_account{{2, -100}}));
+  CHECK((sent->done() && sent->ok() == (victim == 2)));
+  CHECK(outcome_of(spent) == "ok");
+}
+
+TEST_CASE("transactions: a chain is recorded whole or not at all, whichever shard crashes at whichever of its steps") {
+  const auto [shards, victim] = GENERATE(table<shard_id, shard_id>({{1, 0}, {3, 0}, {3, 1}, {3, 2}}));
+  const by_account whole{{1, -5}, {2, 3}, {3, 2}};
+  std::set<by_account> outcomes;
+  bool has_ended = false;
+  for (int steps = 0; !has_ended; steps += 2) {
+    CAPTURE(shards, victim, steps);
+    bank b(shards);
+    const auto sent = b.home(1).send("account", 1, changing(-5, {change_overlapping(2, 5), forward(2, 3, 2)}));
+    for (int i = 0; i < steps && !has_ended; ++i) has_ended = !b.step();
+    b[victim].crash();
+    const auto gains = *outcomes.insert(b.settle()).first;
+    if (sent->ok() || !gains.empty()) CHECK(gains == whole);
+    if (&b[victim] != &b.home(1)) CHECK(outcome_of(sent) == "ok");
+  }
+  CHECK(outcomes.size() == (victim == 1 % shards ? 2 : 1));
+}
+
+TEST_CASE("transactions: while the root's shard is away, its pending step stays and can be read around, also after a restart") {
+  bank b(3);
+  const bool has_committed = GENERATE(false, true), partner_restarts = GENERATE(false, true);
+  CAPTURE(has_committed, partner_restarts);
+  const auto since = to_iso_text(b.now());
+  (void)b.begin(1, changing(-5, {change(2, 5), approval}));
+  b.cut_off(1);
+  if (has_committed) b.pass(clerk_time);
+  b[1].crash();
+  if (partner_restarts) b[2].crash();
+  b.run_until_idle();
+  (void)b.begin(3, changing(-1, {change(2, 1)}, 100ms));
+  b.wait(60s);
+
+  const auto hold = b.holds(2).at(0);
+  CHECK(hold.at("state") == "waiting for another shard");
+  CHECK((hold.at("root") == "account/1" && hold.at("rootShard") == 1 && hold.at("since") == since));
+  CHECK(b.row(2).balance == opening_balance);
+  CHECK(outcome_of(b.begin(6, changing(0, {look_at(2)}))) == "ok");
+  CHECK(outcome_of(b.begin(6, changing(-7, {change(5, 7)}))) == "ok");
+
+  b.intercepts = {};
+  b.wait(10s);
+  by_account expected{{2, 1}, {3, -1}, {5, 7}, {6, -7}};
+  if (has_committed) expected[1] = -5, expected[2] += 5;
+  CHECK(b.settle() == expected);
+}
+
+TEST_CASE("transactions: a chain commits once, whichever message between its shards is lost, repeated or late") {
+  const std::string fault = GENERATE("lost", "repeated", "late");
+  for (int nth = 0, messages = 1; nth < messages; ++nth) {
+    CAPTURE(fault, nth);
+    bank b(3);
+    std::optional<actors::message_batch> caught;
+    messages = 0;
+    b.intercepts = [&](const actors::message_batch& batch) {
+      if (!is_of_asks(batch) || messages++ != nth) return false;
+      caught = batch;
+      return fault != "repeated";
+    };
+    const auto sent = b.begin(1, changing(-5, {change(2, 5), forward(2, 3, 2)}));
+    if (fault != "repeated") b.pass(1s);
+    if (fault != "lost" && caught) b[caught->to].node().receive_batch(*caught, [](const actors::batch_receipt&) {});
+    CHECK(b.settle() == by_account{{1, -5}, {2, 3}, {3, 2}});
+    CHECK(outcome_of(sent) == "ok");
+  }
+}
+
+TEST_CASE("transactions: given that no reply or no abort arrives, then the chain fails, and its step is dropped") {
+  bank b(3);
+  b.lose_all(GENERATE(ask_message::kind::reply, ask_message::kind::abort));
+  const auto sent = b.begin(1, changing(-5, {change(2, 5), refusal}));
+  CHECK(b.holds(2).size() == 1);
+  b.pass(6s);
+  CHECK((sent->done() && !sent->ok()));
+  CHECK(b.settle().empty());
+  b.check_no_trace();
+}
+
+// Read your writes
+
+TEST_CASE("transactions: when a client gets its answer, every aggregate of the chain shows its step") {
+  bank b(each_layout());
+  const auto sent = b.home(1).send("account", 1, changing(-5, {change(2, 5), forward(2, 3, 2)}));
+  while (!sent->done()) REQUIRE(b.step());
+  CHECK(b.gains() == by_account{{1, -5}, {2, 3}, {3, 2}});
+  CHECK(sent->answer->pending_shards.empty());
+}
+
+TEST_CASE("transactions: given a shard that does not get the verdict, then the answer waits for a second, and names that shard") {
+  bank b(3);
+  b.intercepts = [](const actors::message_batch& batch) { return batch.to == 2 && carries(batch, ask_message::kind::commit); };
+  const auto sent = b.begin(1, changing(-5, {change(2, 3), change(3, 2)}));
+  b.pass(990ms);
+  CHECK(outcome_of(sent) == "waits");
+  b.pass(20ms);
+  REQUIRE(outcome_of(sent) == "ok");
+  CHECK(sent->answer->pending_shards == std::vector<shard_id>{2});
+  CHECK(b.gains() == by_account{{1, -5}, {3, 2}});
+  CHECK(b.settle() == by_account{{1, -5}, {2, 3}, {3, 2}});
+}
+
+TEST_CASE("transactions: a command that follows from a commit does not overtake the verdict") {
+  bank b(3);
+  b.lose_all(ask_message::kind::commit);
+  const auto credit = b.begin(1, changing(-50, {change_overlapping(2, 50)}));
+  b.pass(1100ms);
+  REQUIRE(outcome_of(credit) == "ok");
+  const auto debit =
+      GENERATE(false, true) ? b.begin(2, compose<tally>(amount{-150})) : b.begin(1, changing(0, {change_overlapping(2, -150)}));
+  CHECK(b.settle() == by_account{{1, -50}, {2, -100}});
+  CHECK(outcome_of(debit) == "ok");
+}
+
+// Reports
+
+TEST_CASE("transactions: the holds, the actors, the trace and a metric show who waits for which chain") {
+  bank b(each_layout());
+  json hold{
+      {"aggregate", "account/2"}, {"state", "chain in progress"}, {"root", "account/1"}, {"since", to_iso_text(b.now())}, {"waiting", 0}};
+  if (b.size() > 1) hold.update({{"state", "waiting for another shard"}, {"rootShard", 1}});
+  (void)b.begin(1, changing(0, {change(2, 1), approval}));
+  CHECK(b.home(2).node().holds(0) == json{{"holds", json::array({hold})}, {"more", 0}});
+  CHECK(b.home(2).node().holds(1).at("holds").empty());
+
+  b.pass(10ms);
+  (void)b.begin(3, changing(0, {change(2, 2)}));
+  (void)b.begin(2, changing(4));
+  hold.update({{"waiting", 2}, {"oldestWaiter", "account/3"}});
+  CHECK(b.holds(2) == json::array({hold}));
+  json survey;
+  b.home(2).node().survey_actors({0, 2}, [&](json made) { survey = std::move(made); });
+  b.run_until_idle();
+  CHECK(survey.at("actors").at(0).at("state") == "waiting");
+  CHECK(survey.at("actors").at(0).at("heldBy") == "account/1");
+
+  CHECK(b.settle() == by_account{{2, 7}});
+  CHECK(b.metric(R"(crema_conflicts_total{context="account"})") == 2);
+  CHECK_THAT(b.home(2).node().causal_tree(0, 2).dump(), Contains(R"("kind":"conflict")"));
+}
+
+}  // namespace crema::transactions_test

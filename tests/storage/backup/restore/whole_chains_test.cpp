@@ -1,0 +1,183 @@
+// A restore keeps a chain whole or leaves it out: at any target, into any number of shards, and whichever shard has lost records.
+#include <algorithm>
+#include <catch2/catch.hpp>
+
+#include "storage/backup/restore/lost_shard.hpp"
+#include "storage/backup/restore/restore.hpp"
+#include "storage/maintenance/restore_cut.hpp"
+#include "tests/storage/small_system.hpp"
+
+namespace crema::whole_chains_test {
+
+using namespace small;
+
+namespace {
+
+using stores = std::vector<std::unique_ptr<store>>;
+using cup_numbers = std::vector<std::uint64_t>;
+
+const progress_handler quiet = [](const std::string&, std::uint64_t) {};
+
+stores empty_stores(std::size_t n) {
+  stores all(n);
+  for (auto& s : all) s = make_memory_store();
+  return all;
+}
+
+// How far the journal of each shard has followed the chain.
+enum class root_shard { undecided, committed, confirmed };
+enum class partner_shard { not_asked, pending, dropped, recorded };
+
+// Cup 2 in shard 0 is the root of a chain that fills it, cup 4 in the same shard, and cup 1 in shard 1.
+stores with_chain(root_shard at_root, partner_shard at_partner) {
+  auto all = empty_stores(2);
+  hand first(*all[0], {0, 2}), second(*all[1], {1, 2});
+  first.write(hand::step(cups, 2, {made("020", 1)}));
+  first.write(hand::step(cups, 4, {made("040", 1)}));
+  second.write(hand::step(cups, 1, {made("010", 1)}));
+  if (at_partner != partner_shard::not_asked) {
+    const auto pending = second.at(3).write(intent_of(1, {filled(1)}));
+    if (at_partner == partner_shard::dropped) second.write(ending(*pending, std::nullopt));
+    if (at_partner == partner_shard::recorded) second.at(7).write(ending(*pending, record_ref{0, 4}));
+  }
+  if (at_root != root_shard::undecided) {
+    auto root = hand::step(cups, 2, {filled(1)});
+    root.partners = {{1, 3}};
+    root.verdict = chain_id{0, 1, 1};
+    const auto decided = first.at(4).write_chain(std::move(root), {hand::step(cups, 4, {filled(1)})});
+    journal_record confirmation;
+    confirmation.consumed = {decided->open_ref()};
+    if (at_root == root_shard::confirmed) first.at(8).write(std::move(confirmation));
+  }
+  return all;
+}
+
+// The same, in shards that have reached the same sequence.
+stores backup_with_chain(root_shard at_root, partner_shard at_partner) {
+  auto all = with_chain(at_root, at_partner);
+  for (const auto& s : all) {
+    commit_item filler;
+    journal_record r;
+    r.sequence = 9;
+    encode_body(r, filler.body, the_types());
+    filler.record = std::make_shared<journal_record>(std::move(r));
+    journal_writer(*s, the_system()).write({&filler, 1});
+  }
+  return all;
+}
+
+stores restored(const data_source& from, std::size_t shards, const restore_target& target = {}) {
+  auto to = empty_stores(shards);
+  restore(from, data_target(to), the_system(), the_history, target, quiet);
+  for (const auto& s : to) CHECK(verify(*s, the_system(), quiet).faults == std::vector<std::string>{});
+  return to;
+}
+
+// The cups that are filled once the nodes have started: by a record, or by an intent whose chain is known to have committed.
+cup_numbers filled_cups(const stores& shards) {
+  cup_numbers all;
+  std::vector<record_ptr> open;
+  for (const auto& s : shards) {
+    const auto now = s->read();
+    for (journal_reader log(*now, 0); const auto raw = log.next();) {
+      const auto r = decode_body(raw->sequence, raw->partition, raw->body, the_types());
+      for (const auto& e : r.events)
+        if (e.as<cup_filled>() != nullptr) all.push_back(r.subject.id);
+    }
+    for (const auto& r : read_open_records(*now, the_types())) open.push_back(r);
+  }
+  for (const auto& r : open) {
+    const auto commits_it = [&](const record_ptr& root) { return root->verdict == r->intent->chain; };
+    if (r->intent && (!r->intent->chain || std::ranges::any_of(open, commits_it))) all.push_back(r->subject.id);
+  }
+  std::ranges::sort(all);
+  return all;
+}
+
+std::size_t open_records(const stores& shards) {
+  std::size_t count = 0;
+  for (const auto& s : shards) count += read_open_records(*s->read(), the_types()).size();
+  return count;
+}
+
+data_source cut_source(const stores& shards, cut_choice choice) {
+  data_source source(shards);
+  source.cut = choose_cut(std::vector<const store*>{shards[0].get(), shards[1].get()}, the_system(), choice);
+  return source;
+}
+
+const cup_numbers whole_chain{1, 2, 4};
+
+}  // namespace
+
+TEST_CASE("whole chains: given a target within a chain of one shard, then the restore goes on to the end of that chain") {
+  const auto one = empty_stores(1);
+  hand h(*one.front());
+  h.write(hand::step(cups, 9, {made("090", 1)}));
+  h.write_chain(hand::step(cups, 2, {made("020", 1), filled(1)}),
+                {hand::step(cups, 4, {made("040", 1), filled(1)}), hand::step(cups, 1, {made("010", 1), filled(1)})});
+  h.write(hand::step(cups, 9, {filled(1)}));
+  const std::uint64_t target = GENERATE(range(1U, 8U));
+  const std::size_t shards = GENERATE(1U, 3U);
+  CAPTURE(target, shards);
+  CHECK(filled_cups(restored(data_source(one), shards, {target, {}})) == (target == 1 ? cup_numbers{} : whole_chain));
+}
+
+TEST_CASE("whole chains: given any target, then a chain of two shards is restored if and only if its root is") {
+  constexpr std::uint64_t offset_of_root = 8;
+  const auto backup = backup_with_chain(root_shard::confirmed, partner_shard::recorded);
+  const std::uint64_t target = GENERATE(range(2U, 20U));
+  const std::size_t shards = GENERATE(1U, 2U, 3U);
+  CAPTURE(target, shards);
+  CHECK(filled_cups(restored(data_source(backup), shards, {target, {}})) == (target < offset_of_root ? cup_numbers{} : whole_chain));
+}
+
+TEST_CASE("whole chains: given that one shard ends within a chain of another, then that chain is restored whole") {
+  const auto backup = empty_stores(2);
+  hand first(*backup[0], {0, 2}), second(*backup[1], {1, 2});
+  first.write_chain(hand::step(cups, 2, {made("020", 1), filled(1)}), {hand::step(cups, 4, {made("040", 1), filled(1)})});
+  second.write(hand::step(cups, 1, {made("010", 1), filled(1)}));
+  CHECK(filled_cups(restored(data_source(backup), GENERATE(1U, 2U, 3U))) == whole_chain);
+}
+
+TEST_CASE("whole chains: given an intent that no root has committed, when the data are redistributed, then nothing of it is left") {
+  const auto backup = backup_with_chain(root_shard::undecided, GENERATE(partner_shard::pending, partner_shard::dropped));
+  const auto moved = restored(data_source(backup), GENERATE(1U, 3U));
+  CHECK(filled_cups(moved).empty());
+  CHECK(open_records(moved) == 0);
+}
+
+TEST_CASE("whole chains: given a committed chain, when the data are redistributed, then only a step that is not recorded yet stays open") {
+  const auto at_partner = GENERATE(partner_shard::pending, partner_shard::recorded);
+  auto all = backup_with_chain(root_shard::committed, at_partner);
+  for (const std::size_t shards : {3U, 1U, 2U, 5U}) {
+    CAPTURE(at_partner, shards);
+    all = restored(data_source(all), shards);
+    CHECK(filled_cups(all) == whole_chain);
+    CHECK(open_records(all) == (at_partner == partner_shard::pending ? 1U : 0U));
+  }
+}
+
+TEST_CASE("whole chains: given a shard has lost the root or an intent, then the other shard's part of the chain is left out") {
+  const bool has_lost_root = GENERATE(false, true);
+  const auto backup = has_lost_root ? with_chain(root_shard::undecided, partner_shard::recorded)
+                                    : with_chain(root_shard::confirmed, partner_shard::not_asked);
+  const std::size_t shards = GENERATE(1U, 2U);
+  CAPTURE(has_lost_root, shards);
+  CHECK(filled_cups(restored(cut_source(backup, cut_choice::by_its_cost), shards)).empty());
+}
+
+TEST_CASE("whole chains: given a shard has lost the step that it has confirmed, then its intent is committed again") {
+  auto backup = with_chain(root_shard::confirmed, partner_shard::pending);
+  SECTION("when all shards are restored") {
+    CHECK(filled_cups(restored(cut_source(backup, cut_choice::by_its_cost), GENERATE(1U, 2U))) == whole_chain);
+  }
+  SECTION("when only that shard is restored") {
+    auto copy = std::move(with_chain(root_shard::confirmed, partner_shard::pending)[1]);
+    resume_lost_shard(cut_source(backup, cut_choice::keeps_all), 1, *copy, the_system(), {});
+    backup[1] = std::move(copy);
+    CHECK(filled_cups(backup) == whole_chain);
+  }
+}
+
+}  // namespace crema::whole_chains_test

@@ -1,0 +1,91 @@
+// The simulation checks that chains are transactions, in every layout, and finds what breaks that without an invariant.
+#include <catch2/catch.hpp>
+
+#include <crema/testing/simulation.hpp>
+#include "config/text_formats.hpp"
+#include "core/base/telemetry/log.hpp"
+#include "testkit/seeds.hpp"
+#include "testkit/sim/operation_generator.hpp"
+#include "testkit/sim/simulation.hpp"
+#include "tests/testkit/bank.hpp"
+
+namespace crema::bank::chains_test {
+
+using namespace crema::testing;
+using Catch::Contains;
+
+namespace {
+
+void expect_all_money(const system_data& end) {
+  std::int64_t left = 0;
+  for (const auto& e : end.events<deposited>()) left += e.event.amount;
+  for (const auto& e : end.events<cashed_out>()) left -= e.event.amount;
+  for (const auto& [id, a] : end.rows<account>()) left -= a.balance;
+  for (const auto& [id, t] : end.rows<till>()) left -= t.balance;
+  expect_equal(left, 0);
+  for (const auto& e : end.events<debited>()) expect(e.event.balance >= 0, "an account was overdrawn");
+}
+
+/// What the first seed that fails has found.
+std::string violations_of(sim::run_plan plan, std::uint64_t seed_count) {
+  const auto system = declare();
+  const sim::chosen_values chosen;
+  sim::workload s;
+  s.system = "bank";
+  s.declare = [] {
+    auto declared = declare();
+    declared.formats = config::built_in_formats();
+    return declared;
+  };
+  s.configure_system = [](system_settings&, rng&) {};
+  s.check = [](const sim::final_state&, sim::violations&) {};
+  s.refusal_may_be_one_event = s.follows_links = true;
+  const bool was_muted = telemetry::mute_log(true);
+  std::string all;
+  const auto [first, last] = seeds(seed_count);
+  for (plan.seed = first; plan.seed <= last && all.empty(); ++plan.seed) {
+    s.next = sim::operation_generator(system, chosen, {}, plan.seed, std::nullopt);
+    plan.faults = sim::faults_of(plan.seed, plan.nodes > 1 ? sim::place::on_cluster : sim::place::in_memory);
+    const auto result = sim::run(s, plan);
+    for (const auto& text : result.found.all()) all += "seed " + std::to_string(plan.seed) + ": " + text + "\n";
+  }
+  telemetry::mute_log(was_muted);
+  return all;
+}
+
+}  // namespace
+
+TEST_CASE("chains: given accounts that pay each other, then no money is lost, and the report names the ask that waits") {
+  const auto report = simulation([] { return declare(); }).invariant("all money is there", expect_all_money).run();
+  CHECK(report.conflicts.at("account: debit") > 0);
+  CHECK(!report.conflicts.contains("account: credit"));
+  CHECK_THAT(to_string(report), Contains("account: debit: "));
+}
+
+TEST_CASE("chains: given accounts that pay each other in a cluster, then no money is lost") {
+  CHECK_NOTHROW(simulation([] { return declare(); }).invariant("all money is there", expect_all_money).nodes(3).seeds(8).run());
+}
+
+TEST_CASE("chains: given accounts, transfers and fees in microservices, then the chains are serializable") {
+  CHECK_THAT(violations_of({.shards = 2, .splits = true}, 10), Catch::Equals(""));
+}
+
+TEST_CASE("chains: given a false promise of overlap, then the simulation finds it") {
+  const auto report = simulation([] { return declare(mistake::false_promise); }).try_run();
+  CHECK_THAT(to_string(report), Contains("is declared to overlap"));
+}
+
+TEST_CASE("chains: given an asker that records the running total of an overlapping step, then the replay finds it") {
+  const auto report = simulation([] { return declare(mistake::reads_total); }).try_run();
+  CHECK_THAT(to_string(report), Contains("replayed one after the other, it records Transferred"));
+}
+
+TEST_CASE("chains: given decisions on pending steps, then the replay finds them") {
+  CHECK_THAT(violations_of({.broken = sim::canary::decide_on_intent}, 50), Contains("replayed one after the other"));
+}
+
+TEST_CASE("chains: given reads that show pending steps, then one that is dropped is found") {
+  CHECK_THAT(violations_of({.broken = sim::canary::show_intent}, 50), Contains("which no committed step has left"));
+}
+
+}  // namespace crema::bank::chains_test
