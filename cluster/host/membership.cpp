@@ -184,7 +184,7 @@ std::vector<replica_id> membership::placed(const replica& leader) const {
 
 // The leader's own replica is removed after another node takes over.
 void membership::retire_replica(replica& here, time now) const {
-  if (placement_.replicas == 0 || !here.is_ready_to_lead()) return;
+  if (!here.is_ready_to_lead()) return;
   const auto wanted = placed(here);
   const auto& who = here.who();
   const auto works = [&](replica_id id) { return has(who.voters, id) && (id == here.id() || is_running(id, now)); };

@@ -114,7 +114,7 @@ class membership {
   /// followers measure silence by the recent `reports`, so that a new leader does not start over.
   void remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,
                      time::duration after, time now);
-  /// Removes one replica that is outside the placement and no longer needed. Call periodically on every replica.
+  /// Removes one replica that is lost, or outside the placement and no longer needed. Call periodically on every replica.
   void retire_replica(replica& here, time now) const;
   static void choose_leader(replica& leader, const std::string& name, const answer& done);
   /// If the node is the chosen leader.

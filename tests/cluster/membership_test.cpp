@@ -75,6 +75,23 @@ TEST_CASE("membership: given a short log, then a learner still votes only once i
   CHECK(votes_with(1));
 }
 
+TEST_CASE("membership: given a node that returns with an empty disk during another change, then its old replica is still removed") {
+  leading_replica leader;
+  membership m;
+  const auto announce = [&](const std::string& name, replica_id id) { REQUIRE(m.consider(*leader, {name, {id, ""}, 0}, {})); };
+  announce("n2", 2);
+  leader->advance();
+  announce("n3", 3);
+  announce("n2", 22);
+  leader->advance();
+  announce("n2", 22);
+  leader->advance();
+  REQUIRE(has(leader->who().learners, 2));
+  m.retire_replica(*leader, {});
+  leader->advance();
+  CHECK(std::set(leader->who().learners.begin(), leader->who().learners.end()) == std::set<replica_id>{3, 22});
+}
+
 TEST_CASE("membership: given a leader that was paused, then no node times out before it has had time to respond") {
   leading_replica leader;
   membership m;
