@@ -300,8 +300,6 @@ class seeded_run {
     if (plan_.show) plan_.show(end);
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
-    if (shards_ > 1)  // a response that has waited for other shards was durable before its node failed
-      for (const auto& x : simulated_clients_.exchanges()) x->granted_after_cut = false;
     check_exchanges(simulated_clients_.exchanges(), out_.found);
     check_serializable(end, decisions_, out_.found);
     if (!end.is_restored)

@@ -65,7 +65,8 @@ void take_seeds(campaign& c, const std::string& text) {
 }
 
 void tell(std::ostream& out, const shards_run& r, std::size_t nodes) {
-  out << r.calls << " calls, " << r.kills << " kills, " << r.restored << " restores, " << r.crossing << " asks to another shard";
+  out << r.calls << " calls, " << r.chains << " chains committed during faults, " << r.kills << " kills, " << r.restored << " restores, "
+      << r.crossing << " asks to another shard";
   if (nodes == 1) out << ", " << r.lost << " messages lost and " << r.doubled << " doubled on their way";
   if (nodes > 1)
     out << ", " << r.leased_reads << " reads under a lease, " << r.moves << " moves of replicas, " << r.power_cuts << " power cuts, "

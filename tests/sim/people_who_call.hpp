@@ -1,7 +1,8 @@
 // The system of shards.hpp. It has no placement, so its asks, messages, book and view all cross shards.
 //
 // A person calls a peer, who hears it and thanks the caller. Before that, the call is charged to two lines at once, and each line asks an
-// exchange to connect it. The second line refuses every seventh call. Peer 0 is the caller.
+// exchange to connect it. The second line refuses every seventh call. Every third call is free, and asks nobody, so it is
+// also accepted by a shard that reaches no other. Peer 0 is the caller.
 #pragma once
 
 #include <crema/system_builder.hpp>
@@ -48,11 +49,12 @@ struct tally {
 };
 struct progress : row<"progress", tally> {};
 
-inline constexpr std::int64_t legs = 2;
+/// How many lines are charged for the call.
+constexpr std::int64_t legs_of(std::int64_t serial) { return serial % 3 == 0 ? 0 : 2; }
 
 inline result<outcome> decide(const person&, const call& c, const given& g) {
   const auto on = [&](std::int64_t number) { return ask<charge>(c, peer{g.number()}, leg{number}); };
-  if (g.replies.empty()) return ask_all(on(0), on(1));
+  if (g.replies.empty() && legs_of(c.serial) > 0) return ask_all(on(0), on(1));
   return record_event<called>(c, peer{c.peer != 0 ? c.peer : g.number()});
 }
 inline result<outcome> decide(const person&, const hear& c, const given&) { return record_event<heard>(c); }
@@ -93,7 +95,7 @@ inline system_declaration people_who_call() {
       .on_create<call>()
       .on_patch<call>();
   // With fewer lines, most calls would wait until the faults have ended.
-  const auto line_of = [](const auto& c) { return std::to_string(c.serial % 61 * legs + c.leg); };
+  const auto line_of = [](const auto& c) { return std::to_string(c.serial % 61 * 2 + c.leg); };
   const auto exchange_of = [](const auto& c) { return std::to_string(c.serial % 5); };
   s.context<line>("line", "line", "lines").handles<charge>().records<charged>().asks<connect>().keyed_by<charge>(line_of);
   s.context<exchange>("exchange", "exchange", "exchanges")
@@ -103,8 +105,8 @@ inline system_declaration people_who_call() {
       .keyed_by<connect>(exchange_of);
   s.whenever<called>().tell<hear>(from_me<hear>()).at(&peer::peer);
   s.whenever<heard>().tell<thank>(from_me<thank>()).at(&peer::peer);
-  s.book("charges", "Each call is charged to two lines.")
-      .left("calls", adds<called>([](const called&) { return legs; }))
+  s.book("charges", "Each call that is not free is charged to two lines.")
+      .left("calls", adds<called>([](const called& e) { return legs_of(e.serial); }))
       .right("lines", numbered_by(&peer::peer), adds<charged>);
   s.view<progress>("person", "progress", "progresses").projects<called, heard, thanked, charged>();
   return std::move(s).build();

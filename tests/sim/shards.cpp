@@ -408,6 +408,8 @@ class world {
       if (step == moves_at) restore_a_backup(static_cast<shard_id>(1 + random_.below(4)));
       site_->take_step();
     }
+    for (const auto& [who, all] : answered_)
+      out_.chains += static_cast<std::uint64_t>(std::ranges::count_if(all, [](const said& one) { return legs_of(one.serial) > 0; }));
     site_->settle();
     check();
   }
@@ -527,13 +529,13 @@ class world {
       }
     }
     for (const auto& [number, s] : by_serial) {
-      out_.found.expect(s.charges == legs * s.calls && s.connections == s.charges, "call ", number, " is half done: it was made ", s.calls,
-                        " times, with ", s.charges, " charges and ", s.connections, " connections");
+      out_.found.expect(s.charges == legs_of(number) * s.calls && s.connections == s.charges, "call ", number,
+                        " is half done: it was made ", s.calls, " times, with ", s.charges, " charges and ", s.connections, " connections");
       const auto row = first_shard.get({true, 0}, static_cast<std::uint64_t>(number));
       const auto seen = row ? *row->row.as<progress>() : progress{};
-      out_.found.expect(seen.calls == s.calls && seen.thanks == s.calls && seen.charges == legs * s.calls, "the view has ", seen.calls,
-                        " calls, ", seen.thanks, " thanks and ", seen.charges, " charges of call ", number, ", which was made ", s.calls,
-                        " times");
+      out_.found.expect(seen.calls == s.calls && seen.thanks == s.calls && seen.charges == legs_of(number) * s.calls, "the view has ",
+                        seen.calls, " calls, ", seen.thanks, " thanks and ", seen.charges, " charges of call ", number, ", which was made ",
+                        s.calls, " times");
       out_.found.expect(seen.early == 0, "the view has got an event of call ", number, " before its cause");
     }
   }

@@ -52,6 +52,7 @@ struct shards_plan {
 struct shards_run {
   violations found;
   std::uint64_t calls = 0, kills = 0, lost = 0, doubled = 0, restored = 0, crossing = 0, dropped = 0;
+  std::uint64_t chains = 0;                                                   ///< that were answered before the faults ended
   std::uint64_t leased_reads = 0, moves = 0, power_cuts = 0, lost_disks = 0;  ///< clusters only; moves: during faults
 };
 

@@ -24,7 +24,7 @@ shards_run run_seeds(std::uint64_t seeds, std::size_t nodes) {
 
 void check_moving_replicas(std::uint64_t seeds, std::size_t nodes) {
   const auto all = run_seeds(seeds, nodes);
-  CHECK(std::min({all.calls, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
+  CHECK(std::min({all.chains, all.kills, all.leased_reads, 2 * all.moves}) > seeds);
   CAPTURE(all.restored, all.power_cuts, all.lost_disks);
   CHECK(std::min({all.restored, all.power_cuts, all.lost_disks}) > 0);
 }
@@ -43,7 +43,7 @@ bool is_found(shards_canary broken, std::size_t nodes, std::string_view violatio
 
 TEST_CASE("shards: given nodes that are killed and links that lose, double and delay, then each chain and message is in effect once") {
   const auto all = run_seeds(seeds_of_one_node, 1);
-  CHECK(std::min({all.calls, all.kills, all.lost, all.doubled, all.crossing, all.dropped, 4 * all.restored}) > seeds_of_one_node);
+  CHECK(std::min({all.chains, all.kills, all.lost, all.doubled, all.crossing, all.dropped, 4 * all.restored}) > seeds_of_one_node);
 }
 
 TEST_CASE("shards: given replicas that move among three nodes that fail in every way, then nothing is lost and no read is stale") {

@@ -77,15 +77,22 @@ void require_space(int file, std::uint64_t bytes, const fs::path& directory, con
                           " MiB are reserved (data.reserveBytes and data.preallocateBytes); free disk space, or choose another disk.");
 }
 
+// Only the last piece is short, so the writes do not depend on the timing of two threads. A simulation's seed must decide each one.
+std::size_t fill(std::vector<char>& piece, int from) {
+  std::size_t bytes = 0;
+  while (const auto n = read(from, piece.data() + bytes, piece.size() - bytes)) {
+    if (n < 0 && errno != EINTR) check(errno, "read the data to copy");
+    if (n > 0) bytes += static_cast<std::size_t>(n);
+  }
+  return bytes;
+}
+
 // From the pipe that LMDB writes to, into the file.
 void write_copy(int from, int to, const fs::path& directory, const copy_limits& limits) {
   constexpr std::uint64_t sync_each_bytes = 32ULL << 20U;  // bounds the delay of concurrent commits
   std::vector<char> piece(1U << 20U);
   std::uint64_t unsynced = 0;
-  while (const auto n = read(from, piece.data(), piece.size())) {
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) check(errno, "read the data to copy");
-    const auto bytes = static_cast<std::size_t>(n);
+  while (const auto bytes = fill(piece, from)) {
     if (limits.stop.stop_requested()) throw storage_error(storage_errc::stopped, "The copy was stopped; the partial copy was removed.");
     require_space(to, bytes, directory, limits);
     if (!write_all(to, {piece.data(), bytes})) check(errno, "write the copy");
