@@ -10,7 +10,6 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -39,7 +38,6 @@
 #include "core/values/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::actors {
@@ -341,7 +339,7 @@ response_handler node::after_copying(response_handler on_answer, milliseconds ti
     const auto pending = std::make_shared<pending_operation>([tell, answer](std::optional<rejection> why) {
       tell(why ? command_response{std::move(why), {}, false} : std::move(*answer));
     });
-    const auto copied = [answer, pending](const reference_data::sync_result& found) {
+    const auto copied = [answer, pending](const sync_result& found) {
       for (const auto shard : found.missing)
         telemetry::log(telemetry::level::warn, "a shard has not confirmed a change of reference data; it is sent again until it does",
                        {{"shard", std::to_string(shard)}});
@@ -350,8 +348,7 @@ response_handler node::after_copying(response_handler on_answer, milliseconds ti
       pending->answer({});
     };
     if (const auto running = answers_.enter())
-      shared_->references->sync(reference_data::sync_goal::all_shards, answers_.guard(copied),
-                                milliseconds(deadline_ms - given_.time->steady_ms()));
+      shared_->references->sync(sync_goal::all_shards, answers_.guard(copied), milliseconds(deadline_ms - given_.time->steady_ms()));
   };
 }
 

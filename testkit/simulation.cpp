@@ -308,7 +308,7 @@ std::string to_string(const simulation_report& report) {
   for (const auto& [name, c] : report.commands)
     out += "  " + name + ": " + std::to_string(c.sent) + " sent, " + std::to_string(c.accepted) + " accepted, " +
            std::to_string(c.rejected) + " rejected" + (c.rejected > 0 ? ", most often: " + c.most_common_rejection : "") + "\n";
-  if (!report.cross_shard_asks.empty()) out += "Asks to another shard (a placement would save each a commit):\n";
+  if (!report.cross_shard_asks.empty()) out += "Asks to another shard (a placement would save each two commits):\n";
   for (const auto& [between, asks] : report.cross_shard_asks) out += "  " + between + ": " + std::to_string(asks) + "\n";
   if (!report.conflicts.empty()) out += "Asks that waited for another chain (if they commute, declare them by overlaps):\n";
   for (const auto& [ask, times] : report.conflicts) out += "  " + ask + ": " + std::to_string(times) + "\n";

@@ -5,19 +5,15 @@
 #include <functional>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/counted_books.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/unreadable_input.hpp"
 #include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {
 
-struct bookkeeper_dependencies {
-  const runtime_settings& settings;
-  const clock& time;
-  actors::journal& journal;
+struct bookkeeper_dependencies : shard_dependencies {
   record_clock& records;
   counted_books& books;
   const std::function<void(const message_batch&)>& send_to_shard;

@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "storage/erasure/person_search.hpp"
 #include "storage/erasure/redaction.hpp"
 
@@ -32,13 +32,7 @@ struct erasure_update {
 /// Names a replica or a copy elsewhere that has not completed this purge; empty if there is none.
 using purge_check = std::function<std::string(std::uint64_t number)>;
 
-struct eraser_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct eraser_dependencies : shard_dependencies {
   record_clock& records;
   reference_data& references;
   actors::directory& directory;

@@ -6,13 +6,12 @@
 #include <functional>
 #include <vector>
 
-#include <crema/declaration.hpp>
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/synchronized.hpp"
 #include "actors/runtime/unreadable_input.hpp"
 #include "core/base/telemetry/duty.hpp"
@@ -32,12 +31,7 @@ struct global_view_status {
   }
 };
 
-struct global_projector_dependencies {
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct global_projector_dependencies : shard_dependencies {
   record_clock& records;
   fault_registry& faults;
   actors::directory& directory;

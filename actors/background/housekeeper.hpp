@@ -8,11 +8,9 @@
 #include "actors/background/eraser.hpp"
 #include "actors/background/state_scrubber.hpp"
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/record_ages.hpp"
-#include "actors/settings.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "core/base/telemetry/duty.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
@@ -25,13 +23,7 @@ struct scrub_status {
   synchronized<differing_states> states;  ///< likewise
 };
 
-struct housekeeper_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct housekeeper_dependencies : shard_dependencies {
   record_ages& ages;
   scrub_status& scrub;
   eraser_dependencies for_eraser;

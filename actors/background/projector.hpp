@@ -3,27 +3,18 @@
 // to the builder until it is complete.
 #pragma once
 
-#include <crema/declaration.hpp>
 #include <crema/record.hpp>
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/journal.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "core/base/telemetry/duty.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
-struct projector_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct projector_dependencies : shard_dependencies {
   fault_registry& faults;
   span_recorder& spans;
   actors::directory& directory;

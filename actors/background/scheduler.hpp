@@ -6,26 +6,17 @@
 #include <optional>
 #include <vector>
 
-#include <crema/declaration.hpp>
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
-#include "actors/settings.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "core/base/telemetry/duty.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
-struct scheduler_dependencies {
-  const system_declaration& system;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct scheduler_dependencies : shard_dependencies {
   random_source& random;
   record_clock& records;
   std::vector<context_status>& contexts;

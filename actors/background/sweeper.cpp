@@ -23,7 +23,7 @@ namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds free_space_poll_interval{10};
+constexpr milliseconds poll_interval{10};
 
 struct sweeps_on_disk {};
 
@@ -84,13 +84,24 @@ class sweeper : public base_actor {
     append_request request{.record = shared_.records.new_record({context_.index, 0, {}})};
     copy_origin(*request.record, sweep);
     request.record->consumed = {storage::parse_outbox_key(at->key(), shared_.types)};
+    const auto sequence = request.record->consumed.front().id.sequence;
     if (context_.service) {
       resume_on(sweep.payload, request);
+    } else if (sweep.sweep_cursor->size() == storage::sweep_hash_bytes && sequence >= decided_before_) {
+      // Its first page must not overtake the verdict of the chain that has caused it.
+      const auto decided = shared_.transactions.decided_before(context_.index);
+      if (sequence >= decided) return look_later();
+      decided_before_ = decided;
+      return append({});
     } else if (!has_capacity(*now) || !add_page(*now, sweep, *request.record)) {
-      is_waiting_ = true;
-      return send_after(this, free_space_poll_interval, sweeps_on_disk{});
+      return look_later();
     }
     append(std::move(request));
+  }
+
+  void look_later() {
+    is_waiting_ = true;
+    send_after(this, poll_interval, sweeps_on_disk{});
   }
 
   void resume_on(const value& event, append_request& request) const {
@@ -175,6 +186,7 @@ class sweeper : public base_actor {
   const fence guard_;
   const context_declaration& context_;
   std::vector<storage::outbox_ref> under_way_;  // commands that were not consumed at the last check
+  std::uint64_t decided_before_ = 0;            // the store has no earlier intent of the context
   bool is_waiting_ = false;                     // for sweeps_on_disk
   bool has_more_ = false;                       // a sweep was recorded after the pending barrier
 };

@@ -6,31 +6,24 @@
 
 #include <vector>
 
-#include <crema/declaration.hpp>
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
-#include "actors/settings.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/transactions/transaction_manager.hpp"
 #include "core/base/telemetry/duty.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
-struct sweeper_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct sweeper_dependencies : shard_dependencies {
   record_clock& records;
   std::vector<context_status>& contexts;
   const locator& locations;
   message_dispatcher& dispatcher;
+  transaction_manager& transactions;
   actors::directory& directory;
   telemetry::duty_progress& duties;
 };

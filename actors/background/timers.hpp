@@ -9,23 +9,15 @@
 
 #include <crema/record.hpp>
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
-#include "actors/settings.hpp"
-#include "storage/store.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 
 namespace crema::actors {
 
-struct timers_dependencies {
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct timers_dependencies : shard_dependencies {
   record_clock& records;
   std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;

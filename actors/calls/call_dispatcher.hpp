@@ -12,34 +12,24 @@
 #include <optional>
 #include <vector>
 
-#include <crema/declaration.hpp>
 #include <crema/record.hpp>
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
-#include "actors/settings.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
-struct call_dispatcher_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct call_dispatcher_dependencies : shard_dependencies {
   telemetry::metrics& metrics;
   random_source& random;
   span_recorder& spans;

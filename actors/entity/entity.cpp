@@ -9,7 +9,6 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/messages/forgotten.hpp"
-#include "core/values/nested.hpp"
 
 namespace crema::actors {
 
@@ -27,12 +26,6 @@ handler_failed::cause cause_of(const std::exception& e, const delivery& d, bool 
   return is_fatal ? handler_failed::cause::fatal : handler_failed::cause::error;
 }
 
-const field_spec* owner_field(const owner_claim& claim, const value& state) {
-  const auto& fields = state.type().fields;
-  const auto f = std::ranges::find(fields, claim.field, &field_spec::id);
-  return f == fields.end() ? nullptr : &*f;
-}
-
 bool changes_nothing(const result<outcome>& o) noexcept { return o && o->events.empty() && o->asks.empty() && !o->has_effects(); }
 
 // Whether a decision on the committed state holds, whichever way the pending steps end.
@@ -41,8 +34,6 @@ bool are_alike(const result<outcome>& on_committed, const result<outcome>& on_pe
   if (changes_nothing(on_committed)) return !on_pending || changes_nothing(on_pending);
   return on_pending && on_committed->asks.empty() && on_pending->asks.empty() && on_committed->events.empty() == on_pending->events.empty();
 }
-
-chain_age age_of(const delivery& d) noexcept { return d.chain() ? d.chain()->age : d.age; }
 
 }  // namespace
 
@@ -125,7 +116,10 @@ void entity::go_on() {
       show_progress();
       auto next = std::move(blocked_->backlog.front());
       blocked_->backlog.pop_front();
-      next->is_abandoned() ? shared_.dispatcher.refuse(*next, caller_has_gone()) : begin(std::move(next));
+      if (next->is_abandoned())
+        shared_.dispatcher.refuse(*next, caller_has_gone());
+      else
+        begin(std::move(next));
       serve_waiting();
     }
     if (!busy_ && !ending_ && !has_waiting()) blocked_.reset();
@@ -137,7 +131,7 @@ void entity::go_on() {
 void entity::show_progress() {
   auto& gauge = *who_.gauge;
   if (ending_ || busy_) return;
-  const auto waiting = blocked_ ? blocked_->backlog.size() + blocked_->commands.size() + blocked_->asks.size() : 0;
+  const auto waiting = blocked_ ? blocked_->backlog.size() + blocked_->waiting.size() : 0;
   if (open_)
     gauge.step_began_us.store(open_->cause->began_us, std::memory_order_relaxed);
   else if (gauge.step_began_us.exchange(0, std::memory_order_relaxed) != 0 && !was_late_ && gauge.is_timed.load(std::memory_order_relaxed))
@@ -163,6 +157,7 @@ void entity::begin(delivery_ptr d) {
   was_late_ = d->deadline_ms != 0 && began_us_ / 1000 >= d->deadline_ms;
   if (!was_late_) d->start_own_time(began_us_);
   d->causes.clear();  // of an earlier attempt
+  d->synced.reset();
   record_wait(*d);
   load_and_decide(std::move(d));
 }
@@ -186,8 +181,10 @@ bool entity::load() {
   } else {
     state_loader first(shared_, declaration(), who_.id);
     auto state = (outdated ? *outdated : first).advance(who_.guard);
-    if (!state) make_blocked_state().outdated = outdated ? std::move(outdated) : std::make_unique<state_loader>(std::move(first));
-    if (!state) return false;
+    if (!state) {
+      make_blocked_state().outdated = outdated ? std::move(outdated) : std::make_unique<state_loader>(std::move(first));
+      return false;
+    }
     state_ = std::move(*state);
   }
   who_.gauge->aggregate.was_reactivated = state_.version > 0;
@@ -230,24 +227,30 @@ void entity::resume_delayed() {
   go_on();
 }
 
-void entity::await_sync(reference_data::sync_goal goal, delivery_ptr d, decision_ptr so_far) {
+void entity::await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far) {
   const auto decision = so_far ? ++asks_ : 0;
   if (so_far)
     (open_ = std::move(so_far))->cause = std::move(d);
   else
     stash_delivery(std::move(d));
-  shared_.references->sync(goal, [self = caf::actor_cast<caf::actor_addr>(this), decision](const reference_data::sync_result& r) {
-    send_to(caf::actor_cast<caf::actor>(self), synced{r, decision});
+  shared_.references->sync(goal, [self = caf::actor_cast<caf::actor_addr>(this), decision](const sync_result& r) {
+    send_to(caf::actor_cast<caf::actor>(self), synced{std::make_shared<const sync_result>(r), decision});
   });
 }
 
 void entity::on_synced(const synced& s) {
   if (s.decision == 0) {
     busy_ = false;
-    decide_or_wait(std::exchange(blocked_->slowed, nullptr), &s.result);
+    auto d = std::exchange(blocked_->slowed, nullptr);
+    d->synced = s.result;
+    if (std::exchange(blocked_->slowed_has_waited, false))
+      blocked_->waiting.put_back(std::move(d));
+    else
+      decide_or_wait(std::move(d));
   } else if (open_ && s.decision == asks_) {
     auto d = std::move(open_->cause);
-    decide(d, std::move(open_), true, &s.result);
+    d->synced = s.result;
+    decide(d, std::move(open_), true);
   }
   go_on();
 }
@@ -302,45 +305,33 @@ void entity::report_failure(delivery_ptr d, const std::string& error, handler_fa
 // Waiting for other chains
 
 // An ask that serve_waiting would let pass must not count as waiting, or its chain would be taken for a part of a deadlock.
-void entity::decide_or_wait(delivery_ptr d, const reference_data::sync_result* sync) {
-  const auto is_younger = [&](const delivery_ptr& other) { return age_of(*d) < age_of(*other); };
-  const auto lets_pass = [&](const delivery_ptr& ask) { return is_younger(ask) || may_overlap(*ask); };
-  const bool has_turn = !has_waiting() || (d->chain() && may_overlap(*d) && std::ranges::all_of(blocked_->asks, lets_pass) &&
-                                           (blocked_->commands.empty() || is_younger(blocked_->commands.front())));
-  if (!decide(d, nullptr, has_turn, sync)) wait(std::move(d));
+void entity::decide_or_wait(delivery_ptr d) {
+  const bool has_turn =
+      !has_waiting() || (d->chain() && may_overlap(*d) && blocked_->waiting.lets_pass(*d, std::bind_front(&entity::may_overlap, this)));
+  if (!decide(d, nullptr, has_turn)) wait(std::move(d));
 }
 
 void entity::wait(delivery_ptr d) {
-  auto& b = make_blocked_state();
   const auto& waiter = d->chain();
   shared_.transactions.note_wait(declaration().index, waiter, waiter ? caf::actor_cast<caf::actor>(this) : nullptr);
   shared_.spans.mark(mark_kind::conflict, *d);
   who_.gauge->step_began_us.store(0, std::memory_order_relaxed);
-  if (!waiter) {
-    if (d->age.number == 0) d->age = shared_.transactions.next_age();
-    return b.commands.push_back(std::move(d));
+  if (waiter) {
+    d->stop_own_time();
+    if (const auto& ask = d->as<delivery::ask>(); ask.own_time_since_us) send_to(ask.reply_to, ask_waits{ask.number});
+  } else if (d->age.number == 0) {
+    d->age = shared_.transactions.next_age();
   }
-  d->stop_own_time();
-  if (const auto& ask = d->as<delivery::ask>(); ask.own_time_since_us) send_to(ask.reply_to, ask_waits{ask.number});
-  const auto older = std::find_if(b.asks.rbegin(), b.asks.rend(), [&](const delivery_ptr& other) { return age_of(*other) <= waiter->age; });
-  b.asks.insert(older.base(), std::move(d));
+  make_blocked_state().waiting.add(std::move(d));
 }
 
-// The oldest goes first. An ask that may overlap lets others pass, because it may only wait for the steps that it would contradict.
 void entity::serve_waiting() {
   if (busy_ || ending_ || !(has_waiting() || blocked_->is_published) || !has_lock()) return;
   const auto released = lock_->released.load();
-  auto &commands = blocked_->commands, &asks = blocked_->asks;
-  for (bool may_go_on = true; may_go_on;) {
-    bool is_passable = true;
-    for (auto at = asks.begin(); is_passable && at != asks.end() && !busy_ && !ending_;) {
-      const auto next = at++;
-      if (!commands.empty() && commands.front()->age < age_of(**next) && !holds_aggregate(*(*next)->chain())) break;
-      is_passable = serve(asks, next) || may_overlap(**std::prev(at));
-    }
-    may_go_on = !busy_ && !ending_ && !commands.empty() && (asks.empty() || commands.front()->age < age_of(*asks.front())) &&
-                serve(commands, commands.begin());
-  }
+  blocked_->waiting.serve({.is_ready = [this] { return !busy_ && !ending_; },
+                           .may_overlap = [this](const delivery& ask) { return may_overlap(ask); },
+                           .holds_aggregate = [this](const delivery& ask) { return holds_aggregate(*ask.chain()); },
+                           .try_now = [this](delivery_ptr& d) { return try_again(d); }});
   if (!ending_) publish_waiting(released);
 }
 
@@ -350,26 +341,26 @@ bool entity::holds_aggregate(const chain& c) {
 }
 
 // Returns false if the delivery still waits.
-bool entity::serve(std::list<delivery_ptr>& queue, std::list<delivery_ptr>::iterator at) {
-  auto d = std::move(*at);
-  const auto behind = queue.erase(at);  // it must not be seen there if its step is abandoned
-  if (d->is_abandoned()) return shared_.dispatcher.refuse(*d, caller_has_gone()), true;
+bool entity::try_again(delivery_ptr& d) {
+  if (d->is_abandoned()) {
+    shared_.dispatcher.refuse(*d, caller_has_gone());
+    return true;
+  }
   d->began_us = shared_.time.steady_us();
   was_late_ = false;
   d->start_own_time(d->began_us);
-  if (decide(d, nullptr, true)) return true;
-  d->stop_own_time();
-  queue.insert(behind, std::move(d));
-  return false;
+  const bool is_taken = decide(d, nullptr, true);
+  if (!is_taken) d->stop_own_time();
+  blocked_->slowed_has_waited = busy_;
+  return is_taken;
 }
 
 void entity::publish_waiting(std::uint64_t released) {
   auto& b = *blocked_;
   b.is_published = has_waiting();
   if (!b.is_published) return shared_.transactions.await_release(*lock_, released, nullptr, {});
-  shared_.transactions.await_release(
-      *lock_, released, caf::actor_cast<caf::actor>(this),
-      {b.commands.size() + b.asks.size(), b.asks.empty() ? nullptr : b.asks.front()->chain(), open_ ? open_->chain : nullptr});
+  shared_.transactions.await_release(*lock_, released, caf::actor_cast<caf::actor>(this),
+                                     {b.waiting.size(), b.waiting.oldest_chain(), open_ ? open_->chain : nullptr});
   if (!std::exchange(b.will_expire, true)) send_after(this, look_at_deadlines_every, look_at_deadlines{});
 }
 
@@ -381,8 +372,8 @@ void entity::expire_waiting() {
     enter(*d);
     return is_obsolete(d);
   };
-  blocked_->asks.remove_if(has_expired);
-  if (!blocked_->will_expire) blocked_->commands.remove_if(has_expired);  // not for each release, as there may be many
+  blocked_->waiting.remove_asks_if(has_expired);
+  if (!blocked_->will_expire) blocked_->waiting.remove_commands_if(has_expired);  // not for each release, as there may be many
 }
 
 // Makes one if there is none. Returns false if this entity has been replaced, and terminates it.
@@ -397,15 +388,18 @@ bool entity::has_lock() {
 // Deciding
 
 // Returns false, and leaves the delivery, if it must wait for another chain. `has_turn`: it overtakes none that wait.
-bool entity::decide(delivery_ptr& d, decision_ptr so_far, bool has_turn, const reference_data::sync_result* sync) {
+bool entity::decide(delivery_ptr& d, decision_ptr so_far, bool has_turn) {
   enter(*d);
   deciding_ = so_far.get();
   try {
     auto made = progress::outdated;
     while (made == progress::outdated && (so_far || !is_obsolete(d))) {
-      made = try_to_decide(d, so_far, has_turn, sync);
-      if (made != progress::done && so_far) return repeat(std::move(d), *so_far), true;
+      made = try_to_decide(d, so_far, has_turn);
+      if (made == progress::done || !so_far) continue;
+      repeat(std::move(d), *so_far);
+      return true;
     }
+    if (made == progress::must_wait) d->synced.reset();
     return made != progress::must_wait;
   } catch (const std::exception& e) {
     record_handled(*d, true, "the handler threw an exception");
@@ -427,12 +421,14 @@ bool entity::is_obsolete(const delivery_ptr& d) {
 }
 
 // A named timer may be cancelled by a pending step.
-bool entity::may_overlap(const delivery& d) const { return declaration().may_overlap(d.payload.type()) && !d.is_named_timer(); }
+bool entity::may_overlap(const delivery& d) const {
+  return declaration().may_overlap(d.payload.type()) && !d.is_named_timer() && !d.has_looked_up;
+}
 
 // While another chain holds the aggregate, a command is decided on the committed state, and that counts only if it is an ask that changes
 // nothing, or may overlap. The pending state must then give the same kind of decision: a pending step may have committed in another shard,
 // and caused this command. An ask's intent continues from the pending state.
-entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bool has_turn, const reference_data::sync_result* sync) {
+entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bool has_turn) {
   auto& transactions = shared_.transactions;
   const auto* const own = so_far ? so_far->chain.get() : d->chain().get();
   const auto seen = lock_ ? transactions.look(*lock_, own, state_) : lock_view{};
@@ -443,20 +439,14 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bo
   if (!is_free && (so_far || !(overlaps || (is_asked && !seen.has_own)))) return progress::must_wait;
   if (is_free && seen.has_own) state_ = transactions.pending_state(*lock_);
 
-  if (d->is_named_timer() && shared_.dispatcher.timer_names().is_cancelled(d->ref()))
-    return shared_.dispatcher.acknowledge(*d), progress::done;
-  reference_data::reading references(*shared_.references, sync);
+  if (d->is_named_timer() && shared_.dispatcher.timer_names().is_cancelled(d->ref())) {
+    shared_.dispatcher.acknowledge(*d);
+    return progress::done;
+  }
+  reference_data::reading references(*shared_.references, d->synced.get());
   const given inputs{shared_.records.now(), {},          who_.id, false, nullptr, so_far ? so_far->replies : std::span<const value>(),
                      &references,           d->principal};
-  const auto run_rule = [&]() -> result<outcome> {
-    if (so_far) return steps().decide(state_, d->payload, inputs, own_span_);
-    if (auto why = precondition(*d)) return std::move(*why);
-    // A crash has kept the erasure from giving the aggregate this key.
-    if (state_.version == 0 && d->payload.as<announce_erasure>() != nullptr) return nothing();
-    auto decided = steps().decide(state_, d->payload, inputs, own_span_);
-    if (auto why = decided ? objection(*d, *decided) : std::nullopt) return std::move(*why);
-    return decided;
-  };
+  const auto run_rule = [&] { return so_far ? steps().decide(state_, d->payload, inputs, own_span_) : decide_first(*d, inputs); };
   auto decided = run_rule();
   const bool is_final = (changes_nothing(decided) && (is_asked || overlaps)) || (!decided && overlaps);
   if (!is_free && !references.needs()) {
@@ -471,6 +461,8 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bo
         state_ = std::move(committed);
     }
   }
+  if (references.was_used()) d->has_looked_up = true;
+  if (overlaps && d->has_looked_up) return progress::outdated;
   if (is_reentrant && decided && !changes_nothing(decided)) {
     if (open_->root_of != nullptr)
       decided = rejection::conflict("This " + declaration().resource->singular + " cannot be changed by a request that it makes itself.");
@@ -482,96 +474,39 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bo
     await_sync(*goal, std::move(d), std::move(so_far));
   } else if (const auto& failure = references.failure()) {
     record_handled(*d, true, name_of(failure->kind));
-    d->is_durable() ? report_failure(std::move(d), failure->detail, handler_failed::cause::partner_unavailable) : refuse(d, *failure);
+    if (d->is_durable())
+      report_failure(std::move(d), failure->detail, handler_failed::cause::partner_unavailable);
+    else
+      refuse(d, *failure);
   } else {
     return act(d, so_far, decided, seen, inputs.now);
   }
   return progress::done;
 }
 
+// The decision before any ask, with the runtime's checks around it.
+result<outcome> entity::decide_first(const delivery& d, const given& inputs) const {
+  if (auto why = checks().precondition(d)) return std::move(*why);
+  // A crash has kept the erasure from giving the aggregate this key.
+  if (state_.version == 0 && d.payload.as<announce_erasure>() != nullptr) return nothing();
+  auto decided = steps().decide(state_, d.payload, inputs, own_span_);
+  if (auto why = decided ? checks().objection(d, *decided) : std::nullopt) return std::move(*why);
+  return decided;
+}
+
 entity::progress entity::act(delivery_ptr& d, decision_ptr& so_far, result<outcome>& decided, const lock_view& seen, timestamp at) {
-  if (decided && !decided->asks.empty()) return send_asks(d, std::move(*decided), so_far), progress::done;
+  if (decided && !decided->asks.empty()) {
+    send_asks(d, std::move(*decided), so_far);
+    return progress::done;
+  }
   auto next = decided ? steps().folded(state_.fields, decided->events) : value();
-  auto why = decided ? postcondition(*d, *decided, next) : std::move(decided.why());
+  auto why = decided ? checks().postcondition(*d, *decided, next) : std::move(decided.why());
   if (!why) return record(d, so_far ? so_far->chain : d->chain(), *decided, std::move(next), seen, at);
   if (decided && d->is_durable()) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter
   if (so_far) so_far->abort();
   record_handled(*d, false, name_of(why->kind));
   refuse(d, std::move(*why));
   return progress::done;
-}
-
-std::optional<rejection> entity::precondition(const delivery& d) const {
-  if (who_.id == 0 && d.is<delivery::request>() && !d.as<delivery::request>().creates)
-    return rejection::no_such(declaration().resource->singular);
-  if (who_.id == 0 && declaration().key_of)
-    return rejection::invalid({}, "The command '" + std::string(command_name(d.payload)) + "' has no key to find its " +
-                                      declaration().resource->singular + " by: the key is empty, or keyed_by does not list the command.");
-  if (!d.is<delivery::request>()) return std::nullopt;
-  const auto& request = d.as<delivery::request>();
-  // This comes before the checks that would reveal the state. Every claim must hold, because each has given the command a role. A create
-  // continues an archived state, so that stays its owner's until the owner field is cleared.
-  const auto holds = [&](const owner_claim& claim) {
-    const auto* const f = state_.archived ? owner_field(claim, state_.fields) : nullptr;
-    return (f != nullptr && f->get(state_.fields.data()) == f->stored_default) || claim.matches(state_.fields, shared_.system.formats);
-  };
-  const bool is_foreign = state_.version > 0 && !std::ranges::all_of(request.owners, holds);
-  if (request.creates && is_foreign)
-    return rejection{rejection_kind::forbidden, "This " + declaration().resource->singular + " already exists, and is not yours.", {}};
-  if (request.creates && state_.version > 0 && !declaration().key_of)
-    return rejection::overloaded("A message has reached the new number " + std::to_string(who_.id) + " first; try again.");
-  if (!request.creates && (!state_.exists() || is_foreign)) return not_found();
-  if (request.expected_version && *request.expected_version != state_.version)
-    return rejection{rejection_kind::stale,
-                     "The " + declaration().resource->singular + " has changed: its version is \"" + std::to_string(state_.version) +
-                         "\". Read it again, then decide.",
-                     {}};
-  if (const auto* f = changed_since(request.read_only, state_.fields.data()))
-    return rejection::invalid(std::string(f->name), "Field '" + std::string(f->name) +
-                                                        "' cannot be changed by this request, and differs from its current value: leave " +
-                                                        "it out, or read the " + declaration().resource->singular + " again.");
-  return std::nullopt;
-}
-
-rejection entity::not_found() const {
-  return rejection::not_found("There is no " + declaration().resource->singular + " " + std::to_string(who_.id) + ".");
-}
-
-// Why a decision that its rule has accepted must not be carried out.
-std::optional<rejection> entity::objection(const delivery& d, const outcome& o) const {
-  const auto& own = declaration();
-  if (!d.is<delivery::request>()) {  // a later create would get this number
-    const bool is_unallocated = state_.version == 0 && who_.id > shared_.contexts[own.index].last_id && own.allocates_numbers();
-    return is_unallocated && (!o.events.empty() || !o.asks.empty() || o.has_effects()) ? std::optional(not_found()) : std::nullopt;
-  }
-  if (d.as<delivery::request>().creates) return std::nullopt;
-  if (std::ranges::count(own.keyed_commands, &d.payload.type()) > 0 && steps().run([&] { return own.key_of(d.payload); }) != who_.key)
-    return rejection::invalid({}, "The command has the key of another " + own.resource->singular + "; send it to that one.");
-  if (const auto* const action = steps().run([&] { return own.impossible_action(d.payload.type(), state_.fields.data()); }))
-    return rejection::conflict("In its current state, " + own.resource->singular + " " + std::to_string(who_.id) + " does not offer '" +
-                               action->action + "'. Its _links name the actions that it offers.");
-  return std::nullopt;
-}
-
-std::optional<rejection> entity::postcondition(const delivery& d, const outcome& o, const value& next) const {
-  if (o.events.empty()) return state_.archived ? check_next_owner(d, next) : std::nullopt;  // the response would show the archived state
-  if (auto why = check_next_owner(d, next)) return why;
-  return declaration().state->is_flat ? std::nullopt : exceeds_bounds(state_.fields, next);
-}
-
-// The sender must still be an owner after the command, unless the command removes the aggregate.
-std::optional<rejection> entity::check_next_owner(const delivery& d, const value& next) const {
-  if (!d.is<delivery::request>()) return std::nullopt;
-  const auto& owners = d.as<delivery::request>().owners;
-  const auto matches = [&](const owner_claim& claim) { return claim.matches(next, shared_.system.formats); };
-  if (owners.empty() || std::ranges::any_of(owners, matches)) return std::nullopt;
-  if (state_.exists() && steps().satisfies(declaration().archived, next)) return std::nullopt;
-  rejection why{rejection_kind::forbidden, "After this request, the " + declaration().resource->singular + " would not be yours.", {}};
-  if (const auto* const f = owner_field(owners.front(), next); f != nullptr && !f->hidden) {
-    why.field = f->name;
-    why.detail += " Field '" + why.field + "' must have your own value.";
-  }
-  return why;
 }
 
 // Asking partners
@@ -694,7 +629,8 @@ void entity::repeat(delivery_ptr d, const open_decision& aborted) {
   shared_.spans.mark(mark_kind::repeat, *d);
   d->span_id = new_span_id(random_);
   d->causes.clear();
-  make_blocked_state().commands.push_front(std::move(d));
+  d->synced.reset();
+  make_blocked_state().waiting.put_back(std::move(d));
 }
 
 // Recording
@@ -717,19 +653,6 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
   if (d.is_durable()) r.consumed.push_back(d.ref());
   if (d.is_replay()) r.dead_letters_removed.push_back(d.as<delivery::request>().replays);
   return record;
-}
-
-// Backpressure applies only to requests and asks. Durable messages are always accepted.
-std::optional<rejection> entity::no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const {
-  if (d.acknowledged || d.is_durable()) return std::nullopt;
-  for (const auto& m : messages) {
-    if (m.due_ms > 0 && std::cmp_greater_equal(shared_.contexts[m.to.context].timers.load(), shared_.settings.timers_max))
-      return rejection::overloaded("'" + shared_.system.contexts[m.to.context].name + "' has too many timers (runtime.timersMax).");
-    if (const auto* full = m.payload ? shared_.dispatcher.without_capacity(m) : nullptr)
-      return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax).");
-    if (auto why = m.call ? shared_.dispatcher.rejection_of_call(m) : std::nullopt) return why;
-  }
-  return std::nullopt;
 }
 
 // Without events, a message is still consumed, an idempotency key is stored with the response, and the partners' steps are recorded.
@@ -755,9 +678,10 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
   head->idempotency = key;
   auto effects = steps().effects_of(*head, o);
   auto step = steps().prepare(std::move(head), state_, std::move(o.events), std::move(next), std::move(effects));
-  if (auto why = no_capacity(*d, step.request.record->messages)) {
+  if (auto why = checks().no_capacity(*d, step.request.record->messages)) {
     record_handled(*d, true, name_of(why->kind));
-    return refuse(d, std::move(*why)), progress::done;
+    refuse(d, std::move(*why));
+    return progress::done;
   }
   if (is_asked) {
     if (!has_lock()) return progress::done;
@@ -837,7 +761,7 @@ void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> eve
   outcome o;
   o.events = std::move(events);
   auto next = steps().folded(state_.fields, o.events);
-  if (state_.exists() && check_next_owner(*d, next)) return refuse(d, std::move(why));
+  if (state_.exists() && checks().check_next_owner(*d, next)) return refuse(d, std::move(why));
   auto history = d;
   if (!d->is_durable()) {
     history = std::make_shared<delivery>(shared_.dispatcher, delivery::request{});  // a placeholder; the real caller gets the rejection

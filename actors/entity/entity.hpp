@@ -10,14 +10,14 @@
 #include <cstdint>
 #include <list>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "actors/entity/command_checks.hpp"
 #include "actors/entity/entity_dependencies.hpp"
+#include "actors/entity/wait_queue.hpp"
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/message_batch.hpp"
 #include "actors/transactions/state_loader.hpp"
 
 namespace crema::actors {
@@ -113,19 +113,19 @@ class entity : public base_actor {
     std::uint64_t hung_by = 0;               // the fault that blocks the slowed delivery
     std::unique_ptr<state_loader> outdated;  // the state for which the slowed delivery waits
     std::list<delivery_ptr> backlog;         // deliveries behind the slowed one, in order
-    std::list<delivery_ptr> commands;        // requests and messages that wait for a chain, in order
-    std::list<delivery_ptr> asks;            // likewise, oldest chain first
+    wait_queue waiting;                      // for a chain
+    bool slowed_has_waited = false;          // it returns to its place among those
     bool will_expire = false, is_published = false;
   };
   struct synced {
-    reference_data::sync_result result;
+    std::shared_ptr<const sync_result> result;
     std::uint64_t decision = 0;  // the value of asks_ for an open decision; 0: for the slowed delivery
   };
 
   enum class progress : std::uint8_t {
     done,
     must_wait,
-    outdated,  // the aggregate or the chain has changed meanwhile, and nothing was done
+    outdated,  // nothing was done, and another attempt may succeed
   };
 
   void on_abandoned(const std::string& report) override;
@@ -142,7 +142,7 @@ class entity : public base_actor {
   bool misbehave_in_step(const fired_fault& f, delivery_ptr& d);
   void stash_delivery(delivery_ptr d);
   void resume_delayed();
-  void await_sync(reference_data::sync_goal goal, delivery_ptr d, decision_ptr so_far);
+  void await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far);
   void on_synced(const synced& s);
   void report_failure(delivery_ptr d, const std::string& error, handler_failed::cause is = handler_failed::cause::error);
   void record_wait(const delivery& d);
@@ -150,26 +150,22 @@ class entity : public base_actor {
   void record_answered(const delivery& asker, const question& q, const ask_reply& r);
 
   // Waiting for other chains
-  void decide_or_wait(delivery_ptr d, const reference_data::sync_result* sync = nullptr);
+  void decide_or_wait(delivery_ptr d);
   void wait(delivery_ptr d);
   void serve_waiting();
   bool holds_aggregate(const chain& c);
-  bool serve(std::list<delivery_ptr>& queue, std::list<delivery_ptr>::iterator at);
+  bool try_again(delivery_ptr& d);
   void publish_waiting(std::uint64_t released);
   void expire_waiting();
   bool has_lock();
 
   // Deciding
-  bool decide(delivery_ptr& d, decision_ptr so_far, bool has_turn, const reference_data::sync_result* sync = nullptr);
-  progress try_to_decide(delivery_ptr& d, decision_ptr& so_far, bool has_turn, const reference_data::sync_result* sync);
+  bool decide(delivery_ptr& d, decision_ptr so_far, bool has_turn);
+  progress try_to_decide(delivery_ptr& d, decision_ptr& so_far, bool has_turn);
+  result<outcome> decide_first(const delivery& d, const given& inputs) const;
   progress act(delivery_ptr& d, decision_ptr& so_far, result<outcome>& decided, const lock_view& seen, timestamp at);
   bool is_obsolete(const delivery_ptr& d);
   bool may_overlap(const delivery& d) const;
-  std::optional<rejection> precondition(const delivery& d) const;
-  std::optional<rejection> objection(const delivery& d, const outcome& o) const;
-  std::optional<rejection> postcondition(const delivery& d, const outcome& o, const value& next) const;
-  std::optional<rejection> check_next_owner(const delivery& d, const value& next) const;
-  rejection not_found() const;
 
   // Asking partners
   void send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far);
@@ -181,7 +177,6 @@ class entity : public base_actor {
   // Recording, and what follows from it
   progress record(const delivery_ptr& d, const chain_ptr& of, outcome& o, value next, const lock_view& seen, timestamp at);
   progress reply(delivery& d, value answer);
-  std::optional<rejection> no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const;
   void record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
   void refuse(const delivery_ptr& d, rejection why);
   void store_dead_letter(delivery& d, const rejection& why);
@@ -195,11 +190,12 @@ class entity : public base_actor {
 
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
   step_builder steps() const noexcept { return {shared_, declaration(), step_}; }
+  command_checks checks() const noexcept { return {shared_, declaration(), step_, who_.id, who_.key, state_}; }
   blocked_state& make_blocked_state() {
     if (!blocked_) blocked_ = std::make_unique<blocked_state>();
     return *blocked_;
   }
-  bool has_waiting() const noexcept { return blocked_ && !(blocked_->commands.empty() && blocked_->asks.empty()); }
+  bool has_waiting() const noexcept { return blocked_ && !blocked_->waiting.empty(); }
   std::uint64_t last_appended() const noexcept { return who_.gauge->last_appended.load(std::memory_order_relaxed); }
   storage::address self() const { return {who_.guard.where.context, who_.id, who_.key}; }
 

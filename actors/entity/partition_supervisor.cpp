@@ -83,7 +83,8 @@ class active_entities {
     if (to.key.empty()) return to.id;
     for (const auto* const ids : {&stored_ids_, &ids_by_key_})
       if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
-    if (const auto lock = shared_.entities.transactions.find_lock(to)) return lock->subject.id;  // first: it lasts until the index has it
+    // Before the index: a lock lasts until the index has its key, or its chain aborts.
+    if (const auto lock = shared_.entities.transactions.find_lock(to)) return ids_by_key_[to.key] = lock->subject.id;
     const auto key = storage::unique_key(context_.id, to.key);
     std::optional<std::uint64_t> stored;
     if (shared_.store.may_contain(storage::table::index, key))
@@ -179,7 +180,10 @@ class active_entities {
     return !shared_.entities.transactions.has_lock_among(suspended.aggregates, guard_.where);
   }
   bool empty() const noexcept { return by_use_.empty(); }
-  void clear_cached_keys() { stored_ids_.clear(); }
+  void clear_cached_keys() {
+    stored_ids_.clear();
+    erase_if(ids_by_key_, [this](const auto& known) { return !contains(known.second); });
+  }
 
   void kill_all() {
     for (auto& s : by_use_)

@@ -13,24 +13,16 @@
 #include <crema/record.hpp>
 #include "actors/entity/entity.hpp"
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/failed_attempts.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
-#include "actors/settings.hpp"
-#include "storage/store.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 
 namespace crema::actors {
 
-struct partition_supervisor_dependencies {
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct partition_supervisor_dependencies : shard_dependencies {
   random_source& random;
   record_clock& records;
   std::vector<context_status>& contexts;

@@ -9,11 +9,9 @@
 #include <utility>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
-#include "actors/settings.hpp"
 
 namespace crema::actors {
 
@@ -45,10 +43,7 @@ class queued_request {
 /// To the admission actor: a commit has answered requests.
 struct requests_answered {};
 
-struct admission_dependencies {
-  const runtime_settings& settings;
-  const clock& time;
-  actors::journal& journal;
+struct admission_dependencies : shard_dependencies {
   span_recorder& spans;
   request_counts& requests;
   message_dispatcher& dispatcher;

@@ -5,13 +5,12 @@
 
 #include <crema/record.hpp>
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/unreadable_input.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
@@ -21,10 +20,7 @@ struct incoming_batch {
   std::function<void(const batch_receipt&)> done;
 };
 
-struct arrivals_dependencies {
-  const type_catalog& types;
-  storage::store& store;
-  actors::journal& journal;
+struct arrivals_dependencies : shard_dependencies {
   record_clock& records;
   const locator& locations;
   message_dispatcher& dispatcher;

@@ -33,7 +33,7 @@ struct reservation_written {
 class ask_client : public base_actor {
  public:
   ask_client(caf::actor_config& cfg, const ask_client_dependencies& shared)
-      : base_actor(cfg), shared_(shared), place_(shared.locations.settings.place), shards_(place_.shards) {
+      : base_actor(cfg), shared_(shared), place_(shared.settings.place), shards_(place_.shards) {
     const auto now = shared.store.read();
     for (const auto id : shared.types.contexts) {
       const auto durable = storage::read_number(*now, storage::table::meta, storage::counter_key(id)).value_or(0);
@@ -177,8 +177,7 @@ class ask_client : public base_actor {
     auto& n = numbers_[a.context];
     const auto last = shared_.contexts[a.context].last_id.load();
     if (a.id <= n.at_start || a.id > last) return true;
-    if (const auto ahead = numbers_reserved * shards_per_microservice(shared_.locations.system, place_.shards);
-        a.id + ahead / 2 > n.requested)
+    if (const auto ahead = numbers_reserved * shards_per_microservice(shared_.system, place_.shards); a.id + ahead / 2 > n.requested)
       reserve({a.context, n.requested = last + ahead, {}});
     return a.id <= n.durable;
   }
@@ -324,10 +323,10 @@ class ask_client : public base_actor {
                    {{"shard", std::to_string(place_.shard)}, {"to", std::to_string(to)}});
   }
 
-  const std::string& partner_of(const outgoing_ask& ask) const { return shared_.locations.system.contexts[ask->to.context].name; }
+  const std::string& partner_of(const outgoing_ask& ask) const { return shared_.system.contexts[ask->to.context].name; }
 
   void refuse_as_unreachable(outgoing_ask& ask) const {
-    const auto shard = capitalized(describe_shard(shared_.locations.system, {ask.to(), place_.shards}));
+    const auto shard = capitalized(describe_shard(shared_.system, {ask.to(), place_.shards}));
     ask.answer({.refused = rejection::overloaded(shard + " does not answer, so the circuit of '" + partner_of(ask) + "' is open.")});
   }
 

@@ -11,6 +11,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
 
@@ -41,12 +42,7 @@ class outgoing_ask {
   shard_id to_;
 };
 
-struct ask_client_dependencies {
-  const locator& locations;
-  const type_catalog& types;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct ask_client_dependencies : shard_dependencies {
   record_clock& records;
   std::vector<context_status>& contexts;
   transaction_manager& transactions;

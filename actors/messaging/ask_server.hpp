@@ -8,15 +8,12 @@
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
 
-struct ask_server_dependencies {
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  actors::journal& journal;
+struct ask_server_dependencies : shard_dependencies {
   const std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   transaction_manager& transactions;

@@ -6,16 +6,12 @@
 
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/counted_books.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_batch.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 
 namespace crema::actors {
 
-struct journal_server_dependencies {
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const storage::store& store;
-  actors::journal& journal;
+struct journal_server_dependencies : shard_dependencies {
   counted_books& books;
   const std::function<void(const message_batch&)>& send_to_shard;
 };

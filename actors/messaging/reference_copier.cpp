@@ -43,7 +43,7 @@ class reference_copier : public base_actor {
  private:
   using part = storage::reference_part;
   using versions = std::vector<part::version_type>;
-  using goal = reference_data::sync_goal;
+  using goal = sync_goal;
 
   static constexpr milliseconds tick_interval{50};             // also between questions while a request waits
   static constexpr milliseconds resend_interval{250};          // while none waits
@@ -181,7 +181,7 @@ class reference_copier : public base_actor {
   }
 
   bool try_complete(const waiter& w) const {
-    reference_data::sync_result found{w.request.goal};
+    sync_result found{w.request.goal};
     if (found.goal == goal::catch_up) {
       if (!shared_.references.has_caught_up()) return false;
     } else {

@@ -6,18 +6,13 @@
 #include <functional>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/reference_data.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 
 namespace crema::actors {
 
-struct reference_copier_dependencies {
-  const system_declaration& system;
-  const runtime_settings& settings;
-  const clock& time;
-  const storage::store& store;
-  actors::journal& journal;
+struct reference_copier_dependencies : shard_dependencies {
   reference_data& references;
   const std::function<void(const message_batch&)>& send_to_shard;
   handle_slot& slot;  ///< its own

@@ -1,6 +1,5 @@
 #include "actors/messaging/relay.hpp"
 
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>

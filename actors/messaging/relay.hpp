@@ -5,19 +5,13 @@
 
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/record_clock.hpp"
-#include "actors/settings.hpp"
-#include "storage/store.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 
 namespace crema::actors {
 
-struct relay_dependencies {
-  const runtime_settings& settings;
-  const type_catalog& types;
-  storage::store& store;
-  actors::journal& journal;
+struct relay_dependencies : shard_dependencies {
   record_clock& records;
   const std::function<void(const message_batch&)>& send_to_shard;
   actors::directory& directory;

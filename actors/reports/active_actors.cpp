@@ -51,8 +51,8 @@ json report_of(services& shared, const actor_filter& filter, std::vector<actor_s
   const auto holds = shared.transactions.holds();
   for (const auto& a : worst) {
     auto& j = report["actors"].emplace_back(json_of(shared, a, stuck, filter.id != 0));
-    const auto is_awaited = [&](const auto& h) { return h.waiting > 0 && h.subject.context == a.where.context && h.subject.id == a.id; };
-    const auto hold = std::ranges::find_if(holds, is_awaited);
+    const auto is_its = [&](const auto& h) { return h.subject.context == a.where.context && h.subject.id == a.id; };
+    const auto hold = std::ranges::find_if(holds, is_its);
     if (hold == holds.end()) continue;
     if (j["state"] == "queued") j["state"] = "waiting";
     j["heldBy"] = aggregate_name(shared.system.contexts[hold->by->root.context].name, hold->by->root.id);

@@ -83,7 +83,7 @@ class tree_writer {
     json all = json::array();
     for (const auto& refusal : std::span(found).last(std::min(found.size(), recent_max))) {
       const auto* const ask = find_span(refusal.context, "ask", refusal.parent);
-      auto j = write_unrecorded(delivery_key::of(refusal), ask != nullptr ? *ask : refusal);
+      auto j = write_unrecorded(delivery_key::of(refusal), ask != nullptr ? *ask : refusal, false);
       j["marksComplete"] = ring_has_all_marks(refusal.context, refusal.start_us);
       all.push_back(std::move(j));
     }
@@ -197,26 +197,28 @@ class tree_writer {
     if (!marks.empty()) j["marks"] = std::move(marks);
   }
 
-  // The asks that have marks but no record, of any attempt of this delivery. `recorded` is the attempt that succeeded.
-  json unrecorded_asks(const delivery_key& of, const span_id& recorded = {}) {
+  // The asks that have marks but no record, of any attempt of this delivery. `recorded` is the attempt that succeeded, if that is known.
+  json unrecorded_asks(const delivery_key& of, const span_id& recorded, bool has_failed = false) {
     const auto& all = spans_of(of.sender);
-    std::set<span_id> attempts{recorded};
+    std::map<span_id, bool> attempts{{recorded, false}};  // whether each has failed
     for (const auto& s : all)
-      if (s.kind == "handle" && of.has(s)) attempts.insert(s.context.span_id);
+      if (s.kind == "handle" && of.has(s)) attempts[s.context.span_id] |= has_failed || !s.note.empty();
     json asks = json::array();
     for (const auto& s : all) {
       if (s.kind != "ask" || !attempts.contains(s.parent)) continue;
-      if (auto j = write_unrecorded({s.context, s.where, s.what, s.id}, s); j.contains("marks")) asks.push_back(std::move(j));
+      auto j = write_unrecorded({s.context, s.where, s.what, s.id}, s, attempts[s.parent]);
+      if (j.contains("marks")) asks.push_back(std::move(j));
     }
     keep_last(asks);
     return asks;
   }
 
   // `outcome` is the ask's span, or the refusal of a request.
-  json write_unrecorded(const delivery_key& key, const span& outcome) {
+  json write_unrecorded(const delivery_key& key, const span& outcome, bool is_dropped) {
+    const bool is_refused = !outcome.note.empty() || outcome.failed;
     json j{{"aggregate", aggregate_name(key.where, key.id)},
            {"cause", storage::name_of(outcome.kind == "ask" ? storage::step_cause::ask : storage::step_cause::request)},
-           {"state", outcome.note.empty() && !outcome.failed ? storage::name_of(storage::step_state::recorded) : "refused"},
+           {"state", is_refused ? "refused" : storage::name_of(is_dropped ? storage::step_state::dropped : storage::step_state::recorded)},
            {"message", key.what},
            {"traceId", trace_id_text(key.sender)},
            {"handledMs", end_of(outcome)}};
@@ -225,7 +227,7 @@ class tree_writer {
       if (key.has(s)) queued_us = std::min(queued_us, s.start_us);
     j["queuedMs"] = queued_us;
     add_marks(j, key.sender, [&](const span& mark) { return key.has(mark); });
-    if (j.contains("marks")) j["steps"] = unrecorded_asks(key);
+    if (j.contains("marks")) j["steps"] = unrecorded_asks(key, {}, is_refused || is_dropped);
     return j;
   }
 

@@ -1,4 +1,4 @@
-// Reports pending holds, unconsumed durable messages and dead letters, with reasons and ages.
+// Reports pending steps, unconsumed durable messages and dead letters, with reasons and ages.
 //
 // Reads one short-lived snapshot. Uncommitted entries are omitted, since they have not waited yet.
 #include <algorithm>

@@ -1,7 +1,6 @@
 // The actors' source of time and randomness. It is injected, so that a whole node can run in virtual time.
 #pragma once
 
-#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>

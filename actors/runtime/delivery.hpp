@@ -15,6 +15,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/runtime/sync_result.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/completion.hpp"
 #include "core/ports/command_port.hpp"
@@ -133,11 +134,13 @@ struct delivery {
   std::uint64_t depends_on = 0;             ///< the response waits until this record is durable
   std::vector<storage::record_ref> causes;  ///< what its partners have told it, for its record
   chain_age age;
-  std::array<std::uint8_t, 8> span_id{};  ///< of its handling
-  std::int64_t began_us = 0;              ///< likewise; steady clock
-  bool may_be_duplicate = false;          ///< a fault may have duplicated it, so the receiver deduplicates
-  std::shared_ptr<const caller> client;   ///< of a request and its first asks, if known
-  bool marked = false;                    ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
+  std::shared_ptr<const sync_result> synced;  ///< what the other shards have said for its rule
+  bool has_looked_up = false;                 ///< its rule has used more than its state and command, so a second decision could differ
+  std::array<std::uint8_t, 8> span_id{};      ///< of its handling
+  std::int64_t began_us = 0;                  ///< likewise; steady clock
+  bool may_be_duplicate = false;              ///< a fault may have duplicated it, so the receiver deduplicates
+  std::shared_ptr<const caller> client;       ///< of a request and its first asks, if known
+  bool marked = false;                        ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
 };
 using delivery_ptr = std::shared_ptr<delivery>;
 /// See delivery::identity().

@@ -37,7 +37,7 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request&& 
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);
-    if (is_refused(request)) return nullptr;
+    if (is_refused(request.guard)) return nullptr;
     record->sequence = request.record ? std::max({next_sequence_, floor_, request.not_before}) : next_sequence_ - 1;
     wake = enqueue(request);
   }
@@ -51,7 +51,7 @@ bool journal::append_all(std::span<append_request* const> requests) {
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);
-    if (std::ranges::any_of(requests, [this](const auto* request) { return is_refused(*request); })) return false;
+    if (std::ranges::any_of(requests, [this](const auto* request) { return is_refused(request->guard); })) return false;
     link(requests);
     for (auto* const request : requests) {
       request->derived.body.clear();
@@ -63,9 +63,9 @@ bool journal::append_all(std::span<append_request* const> requests) {
   return true;
 }
 
-bool journal::is_refused(const append_request& request) const {
-  const auto at = request.guard ? epochs_.find(request.guard->where) : epochs_.end();
-  return stopping_ || failed_ || (at != epochs_.end() && at->second != request.guard->epoch);
+bool journal::is_refused(const std::optional<fence>& guard) const {
+  const auto at = guard ? epochs_.find(guard->where) : epochs_.end();
+  return stopping_ || failed_ || (at != epochs_.end() && at->second != guard->epoch);
 }
 
 void journal::link(std::span<append_request* const> requests) const {
@@ -118,7 +118,7 @@ void journal::set_epoch(storage::lane where, std::uint64_t epoch) {
 
 bool journal::accepts(const fence& guard) {
   const std::lock_guard lock(mutex_);
-  return !is_refused({.guard = guard});
+  return !is_refused(guard);
 }
 
 int journal::add_listener(listener l) {

@@ -132,7 +132,7 @@ class journal {
     std::ptrdiff_t changing = 0;                         // steps
     bool has_begun = false;
   };
-  bool is_refused(const append_request& request) const;  ///< under the lock, like the next two
+  bool is_refused(const std::optional<fence>& guard) const;  ///< under the lock, like the next two
   void link(std::span<append_request* const> requests) const;
   bool enqueue(append_request& request);  ///< returns whether the loop must be woken
   process::instant step();

@@ -12,20 +12,17 @@
 #include <vector>
 
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/delivery.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/named_timers.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/waiting_change.hpp"
-#include "actors/settings.hpp"
 #include "storage/layout/record.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
@@ -61,13 +58,7 @@ struct intercepted_delivery {
 /// To the fault keeper: a fault was added or removed.
 struct faults_changed {};
 
-struct message_dispatcher_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct message_dispatcher_dependencies : shard_dependencies {
   fault_registry& faults;
   span_recorder& spans;
   const locator& locations;

@@ -96,6 +96,7 @@ std::shared_ptr<const reference_data::decoded_rows> reference_data::cached() {
 
 std::span<const reference_row> reference_data::reading::rows_of(const record_type& state) {
   const process::engine_call from_step;
+  was_used_ = true;
   if (!context_with(all_.system_, state).is_reference_data)
     throw std::logic_error("a rule reads all of '" + std::string(state.name) + "'; say so in its declaration: .is_reference_data()");
   if (!read_) {
@@ -109,12 +110,14 @@ std::span<const reference_row> reference_data::reading::rows_of(const record_typ
 
 std::string reference_data::reading::random_token() {
   const process::engine_call from_step;
+  was_used_ = true;
   return all_.settings_.random_token();
 }
 
 // One shard can prove "yes". Only all of them can prove "no".
 bool reference_data::reading::has_any(const record_type& state) {
   const process::engine_call from_step;
+  was_used_ = true;
   const auto& context = context_with(all_.system_, state);
   if (context.archived && storage::is_refolding(*all_.own_.read(), context)) failure_ = not_refolded(context);
   if (has_rows(*all_.own_.read(), context)) return true;

@@ -17,6 +17,7 @@
 #include <crema/declaration.hpp>
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/directory.hpp"
+#include "actors/runtime/sync_result.hpp"
 #include "actors/settings.hpp"
 #include "storage/tables/reference_part.hpp"
 
@@ -27,15 +28,6 @@ class reference_data {
   /// Longer than an election, and than the time for which a leader without a majority keeps its term.
   static constexpr milliseconds sync_time_limit{2000};
 
-  enum class sync_goal : std::uint8_t {
-    catch_up,    ///< this leader has finished its first exchange with the other shards
-    all_shards,  ///< each shard has answered a question that was sent after the request, and has stored this shard's rows
-  };
-  struct sync_result {
-    sync_goal goal = sync_goal::catch_up;
-    std::vector<shard_id> missing = {};  ///< have not answered in time
-    std::set<stored_id> populated = {};  ///< contexts with an aggregate in a shard that has answered
-  };
   struct sync_request {
     sync_goal goal = sync_goal::catch_up;
     std::int64_t deadline_ms = 0;  ///< steady clock
@@ -75,6 +67,7 @@ class reference_data {
     bool has_any(const record_type& state) override;
     std::string random_token() override;
 
+    bool was_used() const noexcept { return was_used_; }
     /// If set, the decision must be discarded, and repeated after sync().
     std::optional<sync_goal> needs() const noexcept { return needs_; }
     /// If set, the decision must be discarded, because it depends on an unavailable shard.
@@ -86,6 +79,7 @@ class reference_data {
     std::shared_ptr<const decoded_rows> read_;
     std::optional<sync_goal> needs_;
     std::optional<rejection> failure_;
+    bool was_used_ = false;
   };
 
  private:

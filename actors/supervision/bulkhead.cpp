@@ -114,10 +114,8 @@ class bulkhead : public supervisor {
     auto& s = shared_;
     const fence guard{lane_of(p), s.random.next()};
     s.journal.set_epoch(guard.where, guard.epoch);
-    return spawn_partition_supervisor(*this,
-                                      {s.types, s.settings, s.time, s.store, s.journal, s.random, s.records, s.contexts, s.failed, s.active,
-                                       s.dispatcher, s.directory, s.for_entities},
-                                      context_, guard);
+    return spawn_partition_supervisor(
+        *this, {s, s.random, s.records, s.contexts, s.failed, s.active, s.dispatcher, s.directory, s.for_entities}, context_, guard);
   }
 
   void on_child_failed(std::size_t p, milliseconds backoff) override {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -115,29 +114,22 @@ class context_supervisor : public supervisor {
     switch (parts_[i].is) {
       case role::bulkhead: return spawn_bulkhead(*this, s, context_);
       case role::projector:
-        return spawn_projector(*this,
-                               {s.system, s.types, s.settings, s.time, s.store, s.journal, s.faults, s.spans, s.directory,
-                                s.contexts[context_.index], s.duties},
-                               context_, guard);
+        return spawn_projector(*this, {s, s.faults, s.spans, s.directory, s.contexts[context_.index], s.duties}, context_, guard);
       case role::global_projector: {
         const auto& view = s.system.views[guard.where.partition - first_global_view_partition];
-        return spawn_global_projector(*this,
-                                      {s.types, s.settings, s.time, s.store, s.journal, s.records, s.faults, s.directory, s.send_to_shard,
-                                       s.global_views[view.index], s.types_to_follow, s.unreadable, s.duties},
-                                      view, guard);
+        return spawn_global_projector(
+            *this,
+            {s, s.records, s.faults, s.directory, s.send_to_shard, s.global_views[view.index], s.types_to_follow, s.unreadable, s.duties},
+            view, guard);
       }
       case role::calls:
         return spawn_call_dispatcher(*this,
-                                     {s.system, s.types, s.settings, s.time, s.store, s.journal, s.metrics, s.random, s.spans, s.records,
-                                      s.first_sequence, s.contexts, s.failed, s.directory, s.locations, s.dispatcher, s.sink, s.transport},
+                                     {s, s.metrics, s.random, s.spans, s.records, s.first_sequence, s.contexts, s.failed, s.directory,
+                                      s.locations, s.dispatcher, s.sink, s.transport},
                                      context_, guard);
       case role::sweeper:
-        return spawn_sweeper(*this,
-                             {s.system, s.types, s.settings, s.time, s.store, s.journal, s.records, s.contexts, s.locations, s.dispatcher,
-                              s.directory, s.duties},
-                             guard);
-      case role::relay:
-        return spawn_relay(*this, {s.settings, s.types, s.store, s.journal, s.records, s.send_to_shard, s.directory}, guard);
+        return spawn_sweeper(*this, {s, s.records, s.contexts, s.locations, s.dispatcher, s.transactions, s.directory, s.duties}, guard);
+      case role::relay: return spawn_relay(*this, {s, s.records, s.send_to_shard, s.directory}, guard);
     }
     return {};
   }

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 
 #include "actors/runtime/base_actor.hpp"
 #include "actors/supervision/services.hpp"

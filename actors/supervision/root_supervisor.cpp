@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,32 +75,21 @@ class root_supervisor : public supervisor {
     if (is_context(i)) return spawn_context_supervisor(*this, shared_, shared_.system.contexts[i], !shared_.contexts[i].stopped);
     auto& s = shared_;
     const auto& which = children()[i].name;
-    if (which == "admission") return spawn_admission(*this, {s.settings, s.time, s.journal, s.spans, s.requests, s.dispatcher});
-    if (which == "timers")
-      return spawn_timers(*this,
-                          {s.types, s.settings, s.time, s.store, s.journal, s.records, s.contexts, s.dispatcher, s.directory, s.spans});
-    if (which == "schedules")
-      return spawn_scheduler(
-          *this, {s.system, s.settings, s.time, s.store, s.journal, s.random, s.records, s.contexts, s.locations, s.dispatcher, s.duties});
-    if (which == "bookkeeper")
-      return spawn_bookkeeper(*this, {s.settings, s.time, s.journal, s.records, s.books, s.send_to_shard, s.unreadable, s.duties});
-    if (which == "builder") return spawn_builder(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal, s.duties});
-    if (which == "arrivals")
-      return spawn_arrivals(*this, {s.types, s.store, s.journal, s.records, s.locations, s.dispatcher, s.unreadable});
+    if (which == "admission") return spawn_admission(*this, {s, s.spans, s.requests, s.dispatcher});
+    if (which == "timers") return spawn_timers(*this, {s, s.records, s.contexts, s.dispatcher, s.directory, s.spans});
+    if (which == "schedules") return spawn_scheduler(*this, {s, s.random, s.records, s.contexts, s.locations, s.dispatcher, s.duties});
+    if (which == "bookkeeper") return spawn_bookkeeper(*this, {s, s.records, s.books, s.send_to_shard, s.unreadable, s.duties});
+    if (which == "builder") return spawn_builder(*this, {s, s.duties});
+    if (which == "arrivals") return spawn_arrivals(*this, {s, s.records, s.locations, s.dispatcher, s.unreadable});
     if (which == "askClient")
-      return spawn_ask_client(*this, {s.locations, s.types, s.time, s.store, s.journal, s.records, s.contexts, s.transactions,
-                                      s.send_to_shard, s.open_circuits, s.is_shard_down});
-    if (which == "askServer")
-      return spawn_ask_server(
-          *this, {s.types, s.settings, s.time, s.journal, s.contexts, s.dispatcher, s.transactions, s.directory, s.send_to_shard});
-    if (which == "journalServer") return spawn_journal_server(*this, {s.types, s.settings, s.store, s.journal, s.books, s.send_to_shard});
-    if (which == "references")
-      return spawn_reference_copier(
-          *this, {s.system, s.settings, s.time, s.store, s.journal, *s.references, s.send_to_shard, s.directory.reference_copier});
+      return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.send_to_shard, s.open_circuits, s.is_shard_down});
+    if (which == "askServer") return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.directory, s.send_to_shard});
+    if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, s.send_to_shard});
+    if (which == "references") return spawn_reference_copier(*this, {s, *s.references, s.send_to_shard, s.directory.reference_copier});
     if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
-    const eraser_dependencies for_eraser{s.system,      s.types,     s.settings,      s.time,          s.store,      s.journal,  s.records,
-                                         *s.references, s.directory, s.send_to_shard, s.unpurged_copy, s.dispatcher, s.locations};
-    return spawn_housekeeper(*this, {s.system, s.types, s.settings, s.time, s.store, s.journal, s.ages, s.scrub, for_eraser, s.duties});
+    const eraser_dependencies for_eraser{s,          s.records, *s.references, s.directory, s.send_to_shard, s.unpurged_copy, s.dispatcher,
+                                         s.locations};
+    return spawn_housekeeper(*this, {s, s.ages, s.scrub, for_eraser, s.duties});
   }
 
   void escalate(std::size_t i) override { give_up_("'" + children()[i].name + "' failed more often than runtime.restartIntensity allows"); }

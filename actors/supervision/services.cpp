@@ -22,12 +22,8 @@ timestamp last_record_time(const storage::snapshot& now, const type_catalog& typ
 
 services::services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
                    telemetry::metrics& m, telemetry::trace_ring& r, fault_registry& f, const storage::shard_map* shard_map)
-    : system(declared),
-      types(declared.catalog()),
-      settings(s),
-      time(t),
-      store(st),
-      journal(j),
+    : shard_dependencies{declared, catalog, s, t, st, j},
+      catalog(declared.catalog()),
       metrics(m),
       traces(r),
       faults(f),

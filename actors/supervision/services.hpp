@@ -10,48 +10,39 @@
 #include <string>
 #include <vector>
 
-#include <crema/declaration.hpp>
 #include <crema/record.hpp>
 #include "actors/background/global_projector.hpp"
 #include "actors/background/housekeeper.hpp"
 #include "actors/entity/entity_dependencies.hpp"
 #include "actors/messaging/admission.hpp"
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/counted_books.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/failed_attempts.hpp"
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_ages.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/unreadable_input.hpp"
-#include "actors/settings.hpp"
 #include "actors/supervision/supervision_registry.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
-#include "storage/store.hpp"
 
 namespace crema::actors {
 
-struct services {
+struct services : shard_dependencies {
   services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
            telemetry::metrics& m, telemetry::trace_ring& r, fault_registry& f, const storage::shard_map* shard_map);
 
-  const system_declaration& system;
-  const type_catalog types;
+  const type_catalog catalog;                                                              ///< what `types` refers to
   const type_catalog types_to_follow = system.catalog(newer_data::skip_fields_and_types);  ///< for the journals of other shards
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
   telemetry::metrics& metrics;
   telemetry::trace_ring& traces;
   fault_registry& faults;
@@ -85,15 +76,14 @@ struct services {
   alignas(64) request_counts requests;
 
   // Declared last: deliveries destroyed with these members still update the counters above.
-  alignas(64) message_dispatcher dispatcher{
-      {system, types, settings, time, store, journal, faults, spans, locations, contexts, failed, closing, directory}};
+  alignas(64) message_dispatcher dispatcher{{*this, faults, spans, locations, contexts, failed, closing, directory}};
   actors::directory directory;
-  const entity_dependencies for_entities{{system, types, settings, time, store, journal, records, locations, references,
-                                          keeps_creation_times, contexts, dispatcher, directory, history},
-                                         faults,
-                                         random,
-                                         spans,
-                                         transactions};
+  const entity_dependencies for_entities{
+      {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, history},
+      faults,
+      random,
+      spans,
+      transactions};
   transaction_manager transactions{for_entities, metrics};
 };
 

@@ -7,7 +7,6 @@
 #include "core/messages/addressing.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/sweep_cursor.hpp"
-#include "storage/queries/queries.hpp"
 
 namespace crema::actors {
 

@@ -5,26 +5,17 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
-#include "actors/runtime/journal.hpp"
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
-#include "actors/settings.hpp"
-#include "storage/store.hpp"
+#include "actors/runtime/shard_dependencies.hpp"
 
 namespace crema::actors {
 
-struct step_dependencies {
-  const system_declaration& system;
-  const type_catalog& types;
-  const runtime_settings& settings;
-  const clock& time;
-  storage::store& store;
-  actors::journal& journal;
+struct step_dependencies : shard_dependencies {
   record_clock& records;
   const locator& locations;
   const std::shared_ptr<reference_data>& references;

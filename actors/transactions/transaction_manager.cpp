@@ -168,8 +168,11 @@ lock_view transaction_manager::look(aggregate_lock& lock, const chain* own, aggr
   committed = lock.committed;
   auto others = lock.intents.size(), exclusive = lock.exclusive;
   if (own != nullptr && others > 0)
-    for (const auto& i : own->intents)
-      if (i.lock.get() == &lock) --others, exclusive -= i.command ? 0U : 1U;
+    for (const auto& i : own->intents) {
+      if (i.lock.get() != &lock) continue;
+      --others;
+      exclusive -= i.command ? 0U : 1U;
+    }
   return {others != lock.intents.size(), others != 0, exclusive != 0, lock.added};
 }
 
@@ -239,7 +242,7 @@ chain_ptr transaction_manager::begin(const storage::address& root, chain_age age
   return c;
 }
 
-bool transaction_manager::add(chain& to, intent step, const lock_view& seen) {
+bool transaction_manager::add(chain& to, intent&& step, const lock_view& seen) {
   const std::lock_guard held(mutex_);
   auto& lock = *step.lock;
   if (!to.is_open() || lock.added != seen.added || !step.step.before.is_same(lock.intents.empty() ? lock.committed : lock.pending))
@@ -249,7 +252,7 @@ bool transaction_manager::add(chain& to, intent step, const lock_view& seen) {
   return true;
 }
 
-void transaction_manager::attach(chain& to, intent step) {
+void transaction_manager::attach(chain& to, intent&& step) {
   auto& i = to.intents.emplace_back(std::move(step));
   i.owner = &to;
   i.lock->intents.push_back(&i);
@@ -494,7 +497,10 @@ void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseco
                                                response_handler tell) {
   guard held(mutex_);
   const auto at = verdicts_.find(sequence);
-  if (at == verdicts_.end()) return held.unlock(), tell(std::move(response));
+  if (at == verdicts_.end()) {
+    held.unlock();
+    return tell(std::move(response));
+  }
   const verdict_deadline waiting(new delayed_answer{std::move(response), std::move(tell)}, [this, c = at->second](delayed_answer* ended) {
     const std::unique_ptr<delayed_answer> answer(ended);
     if (!answer->tell) return;
@@ -546,9 +552,9 @@ bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<s
   const auto at = shared_chains_.find(id);
   if (at == shared_chains_.end() || has_root_here(*at->second)) return true;
   const auto c = at->second;
-  if (!root) return abort_locked(*c), true;
+  if (!root) abort_locked(*c);
   held.unlock();
-  return carry_out(*c, *root);
+  return !root || carry_out(*c, *root);
 }
 
 bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
@@ -568,6 +574,15 @@ bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
   end(c, chain::phase::committed);
   shared_chains_.erase(c.id);
   return true;
+}
+
+std::uint64_t transaction_manager::decided_before(std::uint16_t context) {
+  const std::lock_guard held(mutex_);
+  auto first = shared_.journal.next_sequence();
+  for (const auto& [id, c] : shared_chains_)
+    for (const auto& i : c->intents)
+      if (i.stored != 0 && i.lock->subject.context == context) first = std::min(first, i.stored);
+  return first;
 }
 
 std::vector<chain_ptr> transaction_manager::joined_chains() {

@@ -4,7 +4,7 @@
 // commit appends all steps at once. Otherwise the intent is stored before its reply leaves, and stays until the root's shard sends a
 // verdict. Only the root ends a chain.
 //
-// One per node; thread-safe, and outlives all actors. It holds no mutex while it runs an author's code.
+// One per shard; thread-safe, and outlives all actors. It holds no mutex while it runs an author's code.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -72,7 +72,7 @@ class transaction_manager {
   /// The caller must end it, by commit() or abort().
   chain_ptr begin(const storage::address& root, chain_age age, caf::actor entity);
   /// Returns false if the chain has ended, or the step must be decided again.
-  bool add(chain& to, intent step, const lock_view& seen);
+  bool add(chain& to, intent&& step, const lock_view& seen);
 
   struct commit_result {
     bool is_outdated = false;         ///< nothing was appended, and the root must decide again
@@ -121,6 +121,8 @@ class transaction_manager {
   /// Ends a chain as its root says: `root` is its record if it has committed. Returns false if the journal refuses. Propagates what the
   /// author's code throws, and then changes nothing.
   bool carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root);
+  /// The context has no intent with a lower sequence. The records that have ended them may not be durable yet.
+  std::uint64_t decided_before(std::uint16_t context);
   /// The open chains that have their roots in other shards.
   std::vector<chain_ptr> joined_chains();
 
@@ -162,7 +164,7 @@ class transaction_manager {
   repeated_step repeat(const storage::journal_record& r, std::size_t effects, const value& command, const aggregate_state& before) const;
   bool bring_up_to_date(chain& c, guard& held, bool is_committed);
   commit_result append(std::span<const placed_step> steps, timestamp at);
-  void attach(chain& to, intent step);
+  void attach(chain& to, intent&& step);
   void end(chain& c, chain::phase as);
   void abort_locked(chain& c);
   void add_conflicts(const chain_ptr& c, std::uint8_t conflicts);

@@ -131,6 +131,11 @@ std::string advice_on_waiting(const json& item, const char* traced) {
   return words + with_program_name("Trace the first entry: crema trace ") + text_at(item, traced);
 }
 
+std::string state_of_actor(const json& actor) {
+  const auto state = text_at(actor, "state"), holder = text_at(actor, "heldBy");
+  return holder.empty() ? state : state + (state == "waiting" ? " for " : ", held by ") + holder;
+}
+
 std::string words_of_hold(const json& item) {
   auto words = text_at(item, "aggregate") + " held by " + text_at(item, "root");
   if (const auto waiting = number_at(item, "waiting"); waiting > 0) words += "; " + counted(waiting, "message waits", "messages wait");
@@ -227,7 +232,7 @@ void print_stuck_steps(std::ostream& out, const json& steps) {
 json row_of_actor(const json& actor) {
   const auto& step = member_at(actor, "step");
   json row{{"actor", text_at(actor, "aggregate")},
-           {"state", text_at(actor, "state") + (actor.contains("heldBy") ? " for " + text_at(actor, "heldBy") : "")},
+           {"state", state_of_actor(actor)},
            {"mailbox", number_at(actor, "mailbox")},
            {"oldest", number_at(actor, "mailbox") > 0 ? age_of(number_at(actor, "oldestAgeMs")) : ""},
            {"step", step.is_object() ? text_at(step, "message") + " for " + age_of(number_at(step, "ageMs")) : ""},

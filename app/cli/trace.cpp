@@ -55,7 +55,7 @@ std::string state_words(const json& step) {
   std::string marks;
   const auto state = text_in(step, "state"), due = text_in(step, "dueAt");
   if (state == "waiting") marks = due.empty() ? "waits" : "due " + due;
-  if (state == "cancelled" || state == "refused") marks = state;
+  if (state == "cancelled" || state == "refused" || (state == "dropped" && !step.contains("deadLetter"))) marks = state;
   if (state == "fired") marks = step.contains("nextTraceId") ? "fired, trace " + text_in(step, "nextTraceId") : state;
   if (state == "ended") marks = "fired or cancelled";
   if (state == "unknown") marks = "its record was not found";

@@ -1,7 +1,6 @@
 // The event storming board as code: contexts, policies, notifications, views and consistency checks.
 #include "cafeteria.hpp"
 
-#include <string>
 #include <utility>
 
 #include <crema/kakaotalk.hpp>

@@ -1,10 +1,8 @@
 // Views: the customer's page, the barista's list and the ledger of sales.
 //
-// Each view is built from the event stream in its order, and never sees a chain that failed: an order's own event comes before
+// Each view is built from the event stream in its order: an order's own event comes before
 // anything of its drink. Rows of mypage and orderinfo carry the order's number, those of the ledger are appended.
 #pragma once
-
-#include <string_view>
 
 #include <crema/declaration.hpp>
 #include "drink.hpp"

@@ -3,14 +3,12 @@
 // Only these files call the library's parse() and dump(), to save compile time. Pure and thread-safe.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
 #include <span>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include <crema/record.hpp>
 #include <crema/result.hpp>

@@ -1,11 +1,9 @@
 // Parses JSON and text into records, and generates JSON Schemas. Input is untrusted: every error is a rejection that names the field and
 // the fix, never an exception. Pure and thread-safe. Names longer than nearest_length_max get no suggestion.
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <chrono>
 #include <limits>
-#include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <stdexcept>

@@ -1,7 +1,6 @@
 #include "core/queries/stored.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <map>
 
 #include <crema/declaration.hpp>

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <array>
 #include <crema/text.hpp>
-#include <numeric>
 
 #include "core/base/text/text.hpp"
 

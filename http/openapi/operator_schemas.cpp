@@ -108,7 +108,7 @@ void add_actor_schemas(json& all) {
                                {{"partition", "restarts"}, number},
                                oldest},
                               {{"node", text},
-                               {"heldBy", described(text, "The root of the chain for which its messages wait.")},
+                               {"heldBy", described(text, "The root of the chain that holds it.")},
                                {"shard", number},
                                {"step", object({{"message", text}, age})},
                                {"messages", described(list_of(message), "The oldest 100, if the request names an aggregate.")}});

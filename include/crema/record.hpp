@@ -365,6 +365,8 @@ void write_member([[maybe_unused]] const field_spec& f, void* member, const scal
     *static_cast<T*>(member) = from_scalar<T>(s);
   else if (const auto* const from = std::get_if<nested>(&s))
     copy_nested(f, member, *from);
+  else if constexpr (is_optional<T>)
+    static_cast<T*>(member)->reset();
   else
     *static_cast<T*>(member) = T();
 }

@@ -11,8 +11,6 @@
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/maintenance/shard_set.hpp"
-#include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 
 namespace crema::storage {
 

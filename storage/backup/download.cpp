@@ -19,7 +19,6 @@
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/maintenance/progress_meter.hpp"
-#include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::storage {

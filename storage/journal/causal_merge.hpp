@@ -9,7 +9,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "storage/layout/record.hpp"

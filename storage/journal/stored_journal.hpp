@@ -2,7 +2,6 @@
 // journal_reader reads the records. Format: docs/formats/journal.md.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>

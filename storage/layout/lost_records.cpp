@@ -46,9 +46,4 @@ std::vector<std::pair<std::string, lost_arrivals>> read_lost_arrivals(const snap
   return all;
 }
 
-bool has_lost_arrivals(const snapshot& s) {
-  const auto at = s.open(table::meta);
-  return at->seek(lost_arrivals_prefix) && at->key().starts_with(lost_arrivals_prefix);
-}
-
 }  // namespace crema::storage

@@ -28,6 +28,5 @@ struct lost_arrivals {
 void put_lost_arrivals(transaction& tx, std::uint64_t number, const lost_arrivals& arrivals);
 /// Each with its key, to be erased when they are recorded. Throws decode_error.
 std::vector<std::pair<std::string, lost_arrivals>> read_lost_arrivals(const snapshot& s);
-bool has_lost_arrivals(const snapshot& s);
 
 }  // namespace crema::storage

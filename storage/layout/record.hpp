@@ -185,7 +185,7 @@ class boxed {
 };
 
 struct journal_record {
-  std::uint64_t sequence = 0;  ///< node-wide, growing; event i of the record has offset sequence + i
+  std::uint64_t sequence = 0;  ///< unique in its shard, and growing; event i of the record has offset sequence + i
   std::uint16_t partition = 0;
   timestamp at;
   address subject;

@@ -1,7 +1,6 @@
 #include "storage/maintenance/record_batch.hpp"
 
 #include <deque>
-#include <utility>
 
 #include "storage/maintenance/pipeline_stage.hpp"
 

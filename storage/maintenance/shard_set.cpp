@@ -3,7 +3,6 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::storage {

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <bitset>
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <set>
 #include <stdexcept>
 
 #include "storage/layout/implicit_entry.hpp"

@@ -43,7 +43,7 @@ enum class step_state : std::uint8_t {
   recorded,
   waiting,    ///< on its way: not handled, delivered or due yet
   dead,       ///< a dead letter that awaits an operator
-  dropped,    ///< a dead letter that an operator discarded
+  dropped,    ///< a dead letter that an operator discarded, or an ask whose chain did not commit
   unknown,    ///< handled, but its record was not found within the limits
   cancelled,  ///< a timer that was replaced or cancelled
   fired,      ///< a timer that has started a new conversation

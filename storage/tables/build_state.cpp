@@ -1,7 +1,5 @@
 #include "storage/tables/build_state.hpp"
 
-#include <algorithm>
-
 #include "core/encoding/codec.hpp"
 
 namespace crema::storage {

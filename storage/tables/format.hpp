@@ -1,12 +1,10 @@
 // The metadata of a data directory: format version, system, partitions, history, and the declaration it was written with.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include <crema/declaration.hpp>
 #include "storage/store.hpp"

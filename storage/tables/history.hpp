@@ -1,7 +1,6 @@
 // A shard that has lost its latest records reuses their sequence numbers. So it begins a new history (ADR 89). The caller commits.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <span>

@@ -10,7 +10,6 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/process/step.hpp"
-#include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/implicit_entry.hpp"
 #include "storage/layout/layout.hpp"

@@ -2,8 +2,6 @@
 
 #include <xxhash.h>
 
-#include <algorithm>
-
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/states/refold.hpp"

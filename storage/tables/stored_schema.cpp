@@ -1,6 +1,5 @@
 #include "storage/tables/stored_schema.hpp"
 
-#include <algorithm>
 #include <map>
 #include <set>
 

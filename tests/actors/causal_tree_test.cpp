@@ -38,12 +38,14 @@ std::string outline(stepped_node& n, std::string_view context, std::uint64_t id)
   return outline(tree["steps"]);
 }
 
-// Checks that each step's cause precedes it in the journal. The steps of a chain share a commit.
+// Checks that each step's cause precedes it in the journal. Nested asks are the exception: a chain's partners follow its root in the order
+// of their decisions.
 void check_order(const json& steps, const json* cause) {
   for (const auto& s : steps) {
     if (s.contains("queuedMs") && s.contains("handledMs")) CHECK(s["queuedMs"] <= s["handledMs"]);
-    if (cause != nullptr && s.contains("sequence") && s["cause"] != "ask") {
-      CHECK((*cause)["sequence"] < s["sequence"]);
+    if (cause != nullptr && s.contains("sequence")) {
+      const bool is_nested_ask = s["cause"] == "ask" && (*cause)["cause"] == "ask";
+      CHECK(((*cause)["sequence"] < s["sequence"]) == !is_nested_ask);
       CHECK((*cause)["handledMs"] <= s["handledMs"]);
     }
     check_order(s["steps"], &s);

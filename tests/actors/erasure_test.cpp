@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/system_builder.hpp>
+#include "actors/supervision/services.hpp"
 #include "core/messages/customer_principal.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/kv/logged/purger.hpp"
@@ -171,6 +172,23 @@ TEST_CASE("erasure: a person leaves records, rows, keys, views, timers and dead 
   CHECK(n.rows<card>("card").size() == 2);  // the pseudonyms find them
   n.enter("ingeborg@x", "back again");
   CHECK(n.rows<card>("card").size() == 3);
+}
+
+TEST_CASE("erasure: a command that arrives while her keyed aggregate is still locked creates a new one afterwards") {
+  salon n(1);
+  n.enter("ingeborg@x", "nut allergy");
+  n.wait(2min, 1s);  // her card is passivated
+  auto& shared = n.first().shared();
+  auto lock = shared.transactions.make_lock({1, 1, "ingeborg@x|2021"}, {}, {{1, storage::call_partition}, 0});
+  n.begin("email=ingeborg@x");
+  for (int i = 0; i < 1000 && !shared.directory.suspension.get(); ++i) n.wait(5ms, 5ms);
+  REQUIRE(shared.directory.suspension.get());
+  const auto sent = n.first().send("card", {}, compose<stamp>(visitor{"ingeborg@x"}));
+  n.first().run_actors();
+  lock.reset();
+  n.finish();
+  REQUIRE(sent->ok());
+  CHECK(sent->answer->resource.id != 1);
 }
 
 TEST_CASE("erasure: other people keep their values, also equal and similar ones") {

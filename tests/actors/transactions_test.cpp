@@ -57,7 +57,16 @@ struct open_account : command<"open_account", branch> {};
 struct perform : command<"perform", amount, script> {};
 /// Changes the balance, and is declared to overlap.
 struct tally : command<"tally", amount> {};
+/// Like `tally`, but its rule looks whether any clerk has recorded something. With several shards, all must be asked for that.
+struct stamp : command<"stamp", amount> {};
 struct show_balance : command<"show_balance"> {};
+
+struct locker : state<"locker", amount> {};
+struct rented : event<"Rented", amount> {};
+/// The amount is the locker's key.
+struct rent : command<"rent", amount> {};
+/// When an account pays `jackpot`, each account whose balance is the opening one plus that gets 1.
+struct pay_bonus : command<"pay_bonus"> {};
 
 struct clerk : state<"clerk"> {};
 struct approve : command<"approve"> {};
@@ -68,11 +77,13 @@ struct audited : event<"Audited", balance> {};
 struct audit_change : command<"audit_change", amount> {};
 struct turnover : row<"turnover", amount> {};
 
-constexpr std::int64_t opening_balance = 100;
+constexpr std::int64_t opening_balance = 100, jackpot = 77;
 constexpr auto clerk_time = 300ms;
 
 step change(std::int64_t at, std::int64_t by) { return {{instruction{"change", at, by}}}; }
 step change_overlapping(std::int64_t at, std::int64_t by) { return {{instruction{"tally", at, by}}}; }
+step change_stamped(std::int64_t at, std::int64_t by) { return {{instruction{"stamp", at, by}}}; }
+step rent_locker(std::int64_t key) { return {{instruction{"rent", 0, key}}}; }
 step change_by_timer(std::int64_t at, std::int64_t by) { return {{instruction{"timer", at, by}}}; }
 /// The account `at` asks the account `to` in its turn.
 step forward(std::int64_t at, std::int64_t to, std::int64_t sum) { return {{instruction{"forward", at, sum, to}}}; }
@@ -87,6 +98,9 @@ perform changing(std::int64_t by, std::vector<step> steps = {}, std::chrono::mil
 result<outcome> ask_for(const step& s) {
   if (s.verb == "change") return ask(changing(s.amount)).at(s.at);
   if (s.verb == "tally") return ask<tally>(amount{s.amount}).at(s.at);
+  if (s.verb == "stamp") return ask<stamp>(amount{s.amount}).at(s.at);
+  if (s.verb == "stamp twice") return ask_all(ask<stamp>(amount{s.amount}).at(s.at), ask<stamp>(amount{2 * s.amount}).at(s.at));
+  if (s.verb == "rent") return ask<rent>(amount{s.amount});
   if (s.verb == "timer") return ask(changing(s.amount, {}, 100ms)).at(s.at);
   if (s.verb == "forward") return ask(changing(-s.amount, {change(s.next, s.amount)})).at(s.at);
   if (s.verb == "look") return ask(show_balance{}).at(s.at);
@@ -106,6 +120,9 @@ result<outcome> decide(const account& s, const perform& c, const given& g) {
   return g.replies.size() < c.steps.size() ? ask_for(c.steps[g.replies.size()]) : record_change(s, c.amount, g);
 }
 result<outcome> decide(const account& s, const tally& c, const given& g) { return record_change(s, c.amount, g); }
+result<outcome> decide(const account& s, const stamp& c, const given& g) { return record_change(s, g.any<clerk>() ? 0 : c.amount, g); }
+result<outcome> decide(const account& s, const pay_bonus&, const given& g) { return record_change(s, 1, g); }
+result<outcome> decide(const locker&, const rent& c, const given&) { return record_event<rented>(c); }
 result<outcome> decide(const account& s, const show_balance&, const given&) { return nothing().answering<changed>(s, amount{}); }
 result<outcome> decide(const clerk&, const approve&, const given&) { return nothing(); }
 result<outcome> decide(const clerk&, const decline&, const given&) { return rejection::conflict("Declined."); }
@@ -118,15 +135,22 @@ void apply(rows<turnover>& all, const changed& e, const event_meta& m) {
 system_declaration declare_bank() {
   system_builder s("bank");
   s.context<account>("account", "account", "accounts")
-      .handles<open_account, perform, tally, show_balance>()
+      .handles<open_account, perform, tally, stamp, pay_bonus, show_balance>()
       .records<opened, changed>()
-      .asks<perform, tally, show_balance, approve, decline>()
-      .overlaps<tally>()
+      .asks<perform, tally, stamp, rent, show_balance, approve, decline>()
+      .overlaps<tally, stamp>()
+      .finder("findByBalance", &account::balance)
       .lives_with<open_account>(&branch::branch)
       .on_create<open_account>();
   s.context<clerk>("clerk", "clerk", "clerks").handles<approve, decline>();
   s.context<audit>("audit", "audit", "audits").handles<audit_change>().records<audited>();
   s.context("desk");
+  s.context<locker>("locker", "locker", "lockers").handles<rent>().records<rented>().keyed_by<rent>([](const rent& c) {
+    return std::to_string(c.amount);
+  });
+  s.whenever<changed>()
+      .when([](const changed& e) { return e.amount == -jackpot; })
+      .tell_all<pay_bonus>("findByBalance", opening_balance + jackpot);
   s.whenever<changed>().tell<audit_change>();
   s.whenever<changed>().notify("desk", [](const changed& e) { return notification{"owner", std::to_string(e.amount)}; });
   s.view<turnover>("desk", "turnover", "turnovers").per_aggregate().projects<changed>();
@@ -155,7 +179,8 @@ actors::runtime_settings slow_clerks() {
 struct bank : testing::stepped_shards {
   static constexpr std::uint64_t accounts = 6;
 
-  explicit bank(shard_id shards) : stepped_shards(declare_bank(), slow_clerks(), shards) {
+  explicit bank(shard_id shards, actors::runtime_settings settings = slow_clerks())
+      : stepped_shards(declare_bank(), std::move(settings), shards) {
     for (std::uint64_t id = 1; id <= accounts; ++id)
       REQUIRE(home(id).ask("account", {}, compose<open_account>(branch{static_cast<std::int64_t>(id)})).resource.id == id);
     run_until_idle();
@@ -549,6 +574,16 @@ TEST_CASE("transactions: while the root's shard is away, its pending step stays 
   CHECK(b.settle() == expected);
 }
 
+TEST_CASE("transactions: given a partner's shard that restarts with two chains that will wait for each other, then both commit") {
+  bank b(3);
+  const auto first = b.begin(1, changing(0, {change(2, 1), approval, change(5, 1)}));
+  const auto second = b.begin(3, changing(0, {change(5, 2), approval, change(2, 2)}));
+  b[2].crash();
+  CHECK(b.settle() == by_account{{2, 3}, {5, 3}});
+  CHECK(outcome_of(first) == "ok");
+  CHECK(outcome_of(second) == "ok");
+}
+
 TEST_CASE("transactions: a chain commits once, whichever message between its shards is lost, repeated or late") {
   const std::string fault = GENERATE("lost", "repeated", "late");
   for (int nth = 0, messages = 1; nth < messages; ++nth) {
@@ -615,6 +650,64 @@ TEST_CASE("transactions: a command that follows from a commit does not overtake 
   CHECK(outcome_of(debit) == "ok");
 }
 
+TEST_CASE("transactions: a sweep that follows from a commit does not overtake the verdict") {
+  bank b(3);
+  b.lose_all(ask_message::kind::commit);
+  (void)b.begin(1, changing(-jackpot, {change(2, jackpot)}));
+  b.pass(1s);
+  CHECK(b.settle() == by_account{{1, -jackpot}, {2, jackpot + 1}});
+}
+
+// Lookups and keys
+
+TEST_CASE("transactions: waiting commands whose rules must ask the other shards keep their order") {
+  bank b(3);
+  (void)b.begin(1, changing(0, {change(2, 1), approval}));
+  const std::array sent{b.begin(2, compose<stamp>(amount{2})), b.begin(2, compose<stamp>(amount{3})), b.begin(2, changing(4))};
+  CHECK(b.settle() == by_account{{2, 10}});
+  std::vector<std::int64_t> order;
+  for (const auto& e : b.changes_of(2)) order.push_back(e.amount);
+  CHECK(order == std::vector<std::int64_t>{1, 2, 3, 4});
+}
+
+TEST_CASE("transactions: two waiting asks of one chain whose rules must ask the other shards keep their order") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(0, {change(2, 1), approval}));
+  (void)b.begin(5, changing(0, {step{{instruction{"stamp twice", 2, 3}}}}));
+  CHECK(b.settle() == by_account{{2, 10}});
+  CHECK(b.changes_of(2).at(1).amount == 3);
+}
+
+TEST_CASE("transactions: a step whose rule makes a lookup does not overlap") {
+  bank b(each_layout());
+  const auto first = GENERATE(change_overlapping(2, 1), change_stamped(2, 1));
+  (void)b.begin(1, changing(0, {first, refusal}));
+  const auto second = b.begin(3, changing(0, {first.verb == "tally" ? change_stamped(2, 5) : change_overlapping(2, 5)}));
+  CHECK(outcome_of(second) == "waits");
+  CHECK(b.settle() == by_account{{2, 5}});
+  CHECK(b.metric("crema_overlap_violations_total") == 0);
+}
+
+TEST_CASE("transactions: a key gets one aggregate, whenever the chain that would have created it aborts") {
+  for (int steps = 0; steps < 8; ++steps) {
+    CAPTURE(steps);
+    auto settings = slow_clerks();
+    settings.passivate_above = 0;
+    bank b(1, settings);
+    auto& shared = b[0].shared();
+    (void)b.begin(1, changing(0, {rent_locker(7), approval}));
+    auto held = shared.transactions.holds().at(0);
+    for (std::int64_t other = 10; other < 20; ++other) (void)b[0].ask("locker", {}, compose<rent>(amount{other}));  // passivates it
+    const auto first = b[0].send("locker", {}, compose<rent>(amount{7}));
+    for (int i = 0; i < steps; ++i) (void)b.step();
+    shared.transactions.abort(*held.by);
+    const auto second = b[0].send("locker", {}, compose<rent>(amount{7}));
+    b.run_until_idle();
+    REQUIRE((first->ok() && second->ok()));
+    CHECK(first->answer->resource.id == second->answer->resource.id);
+  }
+}
+
 // Reports
 
 TEST_CASE("transactions: the holds, the actors, the trace and a metric show who waits for which chain") {
@@ -625,21 +718,34 @@ TEST_CASE("transactions: the holds, the actors, the trace and a metric show who 
   (void)b.begin(1, changing(0, {change(2, 1), approval}));
   CHECK(b.home(2).node().holds(0) == json{{"holds", json::array({hold})}, {"more", 0}});
   CHECK(b.home(2).node().holds(1).at("holds").empty());
+  const auto actor = [&] {
+    json survey;
+    b.home(2).node().survey_actors({0, 2}, [&](json made) { survey = std::move(made); });
+    b.run_until_idle();
+    return survey.at("actors").at(0).at("state").get<std::string>() + " " + survey["actors"][0].value("heldBy", "");
+  };
+  CHECK(actor() == "idle account/1");
 
   b.pass(10ms);
   (void)b.begin(3, changing(0, {change(2, 2)}));
   (void)b.begin(2, changing(4));
   hold.update({{"waiting", 2}, {"oldestWaiter", "account/3"}});
   CHECK(b.holds(2) == json::array({hold}));
-  json survey;
-  b.home(2).node().survey_actors({0, 2}, [&](json made) { survey = std::move(made); });
-  b.run_until_idle();
-  CHECK(survey.at("actors").at(0).at("state") == "waiting");
-  CHECK(survey.at("actors").at(0).at("heldBy") == "account/1");
+  CHECK(actor() == "waiting account/1");
 
   CHECK(b.settle() == by_account{{2, 7}});
   CHECK(b.metric(R"(crema_conflicts_total{context="account"})") == 2);
   CHECK_THAT(b.home(2).node().causal_tree(0, 2).dump(), Contains(R"("kind":"conflict")"));
+}
+
+TEST_CASE("transactions: given a chain that runs again, then its trace shows an accepted ask of the first attempt as dropped") {
+  bank b(1);
+  (void)b.begin(5, changing(0, {change(4, 1), approval}));
+  (void)b.begin(1, changing(0, {change(3, 1), approval, approval, change(4, 1)}));
+  (void)b.begin(2, changing(0, {change(4, 1), approval, change(3, 1)}));
+  CHECK(b.settle() == by_account{{3, 2}, {4, 3}});
+  const auto ask = b.home(2).node().causal_tree(0, 2).at("steps").back().at("steps").at(0);
+  CHECK((ask.at("aggregate") == "account/4" && ask.at("state") == "dropped"));
 }
 
 }  // namespace crema::transactions_test

@@ -83,7 +83,7 @@ def test_a_partner_stopped(make_node, partner):
 
 
 def test_pay_too_slow(make_node):
-    """Stock and payment are reverted, regardless of when the payment arrives."""
+    """The steps of stock and payment are dropped, regardless of when the payment arrives."""
     node = opened(make_node({"pay.slow.minMs": 300, "pay.slow.maxMs": 300, "pay.bulkhead.callTimeoutMs": 50}))
     assert [node.post("/orders", json=order_body(10)).status_code for _ in range(3)] == [504] * 3
     wait_until(lambda: stock(node) == 100, what="the stock is given back")

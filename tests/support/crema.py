@@ -330,6 +330,15 @@ def nothing_under_way(node):
     wait_until(rests, 60, "nothing is under way")
 
 
+def check_survives_kill9(node, paths):
+    """Each path has the same response after a crash and a restart."""
+    before = [node.get(path).json() for path in paths]
+    node.kill9()
+    node.start()
+    nothing_under_way(node)
+    assert [node.get(path).json() for path in paths] == before
+
+
 def books_balance(node, deadline_s=60):
     """Waits until all books balance, and returns them by name. Fails immediately if a book is broken."""
 

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from crema import Node, all_events, nothing_under_way, set_status, total, wait_until
+from crema import Node, all_events, check_survives_kill9, nothing_under_way, set_status, total, wait_until
 from resources import are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "breakfast"
@@ -518,8 +518,4 @@ def test_all_of_it_is_there_after_kill_9(make_node):
     nothing_under_way(fresh)
     paths = [f"/{c}/{i}" for c in ("orders", "pays", "deliveries", "myOrders") for i in (kept, gone)]
     paths += [f"/foodCatalogs/{catalog}", f"/foodCatalogViews/{catalog}"]
-    before = [fresh.get(p).json() for p in paths]
-    fresh.kill9()
-    fresh.start()
-    nothing_under_way(fresh)
-    assert [fresh.get(p).json() for p in paths] == before
+    check_survives_kill9(fresh, paths)

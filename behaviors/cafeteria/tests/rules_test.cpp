@@ -2,7 +2,6 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 
 #include <catch2/catch.hpp>
-#include <cstdint>
 #include <string>
 #include <vector>
 

@@ -2,7 +2,6 @@
 #include "behaviors/hotel/hotel.hpp"
 
 #include <catch2/catch.hpp>
-#include <limits>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from crema import all_events, all_rows, nothing_under_way, total, wait_until
+from crema import all_events, all_rows, check_survives_kill9, nothing_under_way, total, wait_until
 from resources import TIME, are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "hotel"
@@ -442,8 +442,4 @@ def test_all_of_it_is_there_after_kill_9(make_node):
     told(fresh, kept, 4)
     told(fresh, gone, 6)
     paths = [f"/{c}/{i}" for c in ("books", "payments", "mypages") for i in (kept, gone)] + ["/notifications?size=100"]
-    before = [fresh.get(p).json() for p in paths]
-    fresh.kill9()
-    fresh.start()
-    nothing_under_way(fresh)
-    assert [fresh.get(p).json() for p in paths] == before
+    check_survives_kill9(fresh, paths)

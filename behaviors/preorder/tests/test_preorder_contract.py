@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from crema import all_events, nothing_under_way, total, wait_until
+from crema import all_events, check_survives_kill9, nothing_under_way, total, wait_until
 from resources import TIME, are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "preorder"
@@ -385,10 +385,6 @@ def test_all_of_it_is_there_after_kill_9(make_node):
     fresh.delete(f"/preReservations/{gone}")
     assert is_cancelled(fresh, gone)
     paths = [f"/{c}/{kept}" for c in ("preReservations", "payments", "receipts")] + ["/myReservations"]
-    before = [fresh.get(p).json() for p in paths]
-    fresh.kill9()
-    fresh.start()
-    nothing_under_way(fresh)
-    assert [fresh.get(p).json() for p in paths] == before
+    check_survives_kill9(fresh, paths)
     for path in (f"/preReservations/{gone}", f"/payments/{gone}", f"/receipts/{gone}"):
         refused(fresh.get(path), 404)

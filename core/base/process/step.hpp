@@ -9,9 +9,7 @@
 // destroyed.
 #pragma once
 
-#include <cstdint>
 #include <stdexcept>
-#include <string_view>
 
 #include "core/base/process/quarantine.hpp"
 #include "core/base/process/step_label.hpp"

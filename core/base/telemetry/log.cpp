@@ -286,12 +286,6 @@ void reopen_log_files() {
   });
 }
 
-std::uint64_t log_lines_dropped() {
-  const std::lock_guard lock(start_lock);
-  const auto* on = active.load();
-  return on != nullptr ? on->queue->dropped() : 0;
-}
-
 bool mute_log(bool muted) noexcept { return stderr_muted.exchange(muted); }
 
 bool log_enabled(level l) noexcept { return l >= threshold.load(std::memory_order_relaxed); }

@@ -34,8 +34,6 @@ void reopen_log_files();
 void stop_logging();
 /// While logging has not started: whether warnings and errors are kept from stderr. Returns what was set before. For the simulation.
 bool mute_log(bool muted) noexcept;
-/// Lines lost since the start because the queue was full.
-std::uint64_t log_lines_dropped();
 
 using log_fields = std::initializer_list<std::pair<std::string_view, std::string>>;
 

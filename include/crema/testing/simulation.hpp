@@ -38,7 +38,7 @@ struct simulation_report {
   std::uint64_t runs = 0, faults = 0;
   std::size_t nodes = 1;
   std::map<shard_id, std::uint64_t> runs_by_shards;  ///< by the number of shards
-  /// By "asker -> partner": the asks that went to another shard. A placement that keeps both together would save them a commit.
+  /// By "asker -> partner": the asks that went to another shard. A placement that keeps both together would save each two commits.
   std::map<std::string, std::uint64_t> cross_shard_asks;
   /// By "context: command": the asks that waited for a pending step of another chain. If the command declared `overlaps`, they would not.
   std::map<std::string, std::uint64_t> conflicts;

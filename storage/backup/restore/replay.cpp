@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "storage/layout/layout.hpp"
-#include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::storage {

@@ -27,7 +27,6 @@
 #include "storage/maintenance/count_line.hpp"
 #include "storage/maintenance/progress_meter.hpp"
 #include "storage/maintenance/shard_set.hpp"
-#include "storage/queries/queries.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"

@@ -6,9 +6,7 @@
 // have only one open. Snapshots and transactions must not outlive the store.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <memory>
 
 #include "storage/settings.hpp"

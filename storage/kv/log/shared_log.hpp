@@ -6,7 +6,6 @@
 // The files are opened on first use, when the caller has locked the data directory, and made with the first stream. Thread-safe.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <exception>
 #include <filesystem>
@@ -15,7 +14,6 @@
 #include <mutex>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <vector>
 
 #include "core/base/process/event_loop.hpp"

@@ -11,7 +11,6 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "core/base/process/loop_pool.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"

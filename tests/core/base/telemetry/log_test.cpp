@@ -311,7 +311,6 @@ TEST_CASE("log: many threads may write while logging stops and starts") {
       for (int i = 0; i < 500; ++i) log(level::info, "Busy", {{"i", std::to_string(i)}});
     });
   for (auto& t : threads) t.join();
-  CHECK(log_lines_dropped() == 0);
   stop_logging();
   CHECK(c.lines("logs/crema.log").size() == 2000);
 }

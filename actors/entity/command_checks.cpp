@@ -1,0 +1,101 @@
+#include "actors/entity/command_checks.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/values/nested.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+const field_spec* owner_field(const owner_claim& claim, const value& state) {
+  const auto& fields = state.type().fields;
+  const auto f = std::ranges::find(fields, claim.field, &field_spec::id);
+  return f == fields.end() ? nullptr : &*f;
+}
+
+}  // namespace
+
+std::optional<rejection> command_checks::precondition(const delivery& d) const {
+  if (id_ == 0 && d.is<delivery::request>() && !d.as<delivery::request>().creates) return rejection::no_such(context_.resource->singular);
+  if (id_ == 0 && context_.key_of)
+    return rejection::invalid({}, "The command '" + std::string(command_name(d.payload)) + "' has no key to find its " +
+                                      context_.resource->singular + " by: the key is empty, or keyed_by does not list the command.");
+  if (!d.is<delivery::request>()) return std::nullopt;
+  const auto& request = d.as<delivery::request>();
+  // This comes before the checks that would reveal the state. Every claim must hold, because each has given the command a role. A create
+  // continues an archived state, so that stays its owner's until the owner field is cleared.
+  const auto holds = [&](const owner_claim& claim) {
+    const auto* const f = state_.archived ? owner_field(claim, state_.fields) : nullptr;
+    return (f != nullptr && f->get(state_.fields.data()) == f->stored_default) || claim.matches(state_.fields, shared_.system.formats);
+  };
+  const bool is_foreign = state_.version > 0 && !std::ranges::all_of(request.owners, holds);
+  if (request.creates && is_foreign)
+    return rejection{rejection_kind::forbidden, "This " + context_.resource->singular + " already exists, and is not yours.", {}};
+  if (request.creates && state_.version > 0 && !context_.key_of)
+    return rejection::overloaded("A message has reached the new number " + std::to_string(id_) + " first; try again.");
+  if (!request.creates && (!state_.exists() || is_foreign)) return not_found();
+  if (request.expected_version && *request.expected_version != state_.version)
+    return rejection{rejection_kind::stale,
+                     "The " + context_.resource->singular + " has changed: its version is \"" + std::to_string(state_.version) +
+                         "\". Read it again, then decide.",
+                     {}};
+  if (const auto* f = changed_since(request.read_only, state_.fields.data()))
+    return rejection::invalid(std::string(f->name), "Field '" + std::string(f->name) +
+                                                        "' cannot be changed by this request, and differs from its current value: leave " +
+                                                        "it out, or read the " + context_.resource->singular + " again.");
+  return std::nullopt;
+}
+
+rejection command_checks::not_found() const {
+  return rejection::not_found("There is no " + context_.resource->singular + " " + std::to_string(id_) + ".");
+}
+
+std::optional<rejection> command_checks::objection(const delivery& d, const outcome& o) const {
+  if (!d.is<delivery::request>()) {  // a later create would get this number
+    const bool is_unallocated = state_.version == 0 && id_ > shared_.contexts[context_.index].last_id && context_.allocates_numbers();
+    return is_unallocated && (!o.events.empty() || !o.asks.empty() || o.has_effects()) ? std::optional(not_found()) : std::nullopt;
+  }
+  if (d.as<delivery::request>().creates) return std::nullopt;
+  if (std::ranges::count(context_.keyed_commands, &d.payload.type()) > 0 && steps_.run([&] { return context_.key_of(d.payload); }) != key_)
+    return rejection::invalid({}, "The command has the key of another " + context_.resource->singular + "; send it to that one.");
+  if (const auto* const action = steps_.run([&] { return context_.impossible_action(d.payload.type(), state_.fields.data()); }))
+    return rejection::conflict("In its current state, " + context_.resource->singular + " " + std::to_string(id_) + " does not offer '" +
+                               action->action + "'. Its _links name the actions that it offers.");
+  return std::nullopt;
+}
+
+std::optional<rejection> command_checks::postcondition(const delivery& d, const outcome& o, const value& next) const {
+  if (o.events.empty()) return state_.archived ? check_next_owner(d, next) : std::nullopt;  // the response would show the archived state
+  if (auto why = check_next_owner(d, next)) return why;
+  return context_.state->is_flat ? std::nullopt : exceeds_bounds(state_.fields, next);
+}
+
+std::optional<rejection> command_checks::check_next_owner(const delivery& d, const value& next) const {
+  if (!d.is<delivery::request>()) return std::nullopt;
+  const auto& owners = d.as<delivery::request>().owners;
+  const auto matches = [&](const owner_claim& claim) { return claim.matches(next, shared_.system.formats); };
+  if (owners.empty() || std::ranges::any_of(owners, matches)) return std::nullopt;
+  if (state_.exists() && steps_.satisfies(context_.archived, next)) return std::nullopt;
+  rejection why{rejection_kind::forbidden, "After this request, the " + context_.resource->singular + " would not be yours.", {}};
+  if (const auto* const f = owner_field(owners.front(), next); f != nullptr && !f->hidden) {
+    why.field = f->name;
+    why.detail += " Field '" + why.field + "' must have your own value.";
+  }
+  return why;
+}
+
+std::optional<rejection> command_checks::no_capacity(const delivery& d, const std::vector<storage::stored_message>& messages) const {
+  if (d.acknowledged || d.is_durable()) return std::nullopt;
+  for (const auto& m : messages) {
+    if (m.due_ms > 0 && std::cmp_greater_equal(shared_.contexts[m.to.context].timers.load(), shared_.settings.timers_max))
+      return rejection::overloaded("'" + shared_.system.contexts[m.to.context].name + "' has too many timers (runtime.timersMax).");
+    if (const auto* full = m.payload ? shared_.dispatcher.without_capacity(m) : nullptr)
+      return rejection::overloaded("Too many messages wait for '" + full->name + "' (runtime.outboxMax).");
+    if (auto why = m.call ? shared_.dispatcher.rejection_of_call(m) : std::nullopt) return why;
+  }
+  return std::nullopt;
+}
+
+}  // namespace crema::actors
