@@ -300,6 +300,12 @@ class seeded_run {
     if (plan_.show) plan_.show(end);
     out_.records = end.journal.size();
     out_.hash = hash_of(end);
+    for (const auto& x : simulated_clients_.exchanges()) {  // a response that has waited for other shards may be late, but is durable
+      if (shards_ == 1 || !x->granted_after_cut) continue;
+      x->granted_after_cut = std::ranges::none_of(end.journal, [&](const storage::journal_record& r) {
+        return r.subject.context == x->plan->command.context && std::pair(r.subject.id, r.version) == x->row;
+      });
+    }
     check_exchanges(simulated_clients_.exchanges(), out_.found);
     check_serializable(end, decisions_, out_.found);
     if (!end.is_restored)

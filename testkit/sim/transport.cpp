@@ -144,7 +144,8 @@ void transport::ask(const exchange_ptr& x, ask_plan plan) {
           return answered(*at, x->request, *x->plan, a);
         } catch (const query_rejected& e) { return render(e.why(), x->request); }
       };
-      answer(*x, make, !a.refused && a.pending_shards.empty());  // one that waits only for other shards also leaves as its node ends
+      x->row = {a.resource.id, a.resource.version};
+      answer(*x, make, !a.refused);
     };
     !x->cut&& a.refused&& facade_.queries_wait({}) ? run_blocking(respond) : respond();  // to say why, its row may be read
   });

@@ -4,9 +4,11 @@
 // Belongs to one run of a node: create it after the start, and destroy it before the stop.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
@@ -18,13 +20,14 @@ namespace crema::sim {
 struct exchange {
   http::request request;
   std::optional<http::ask_plan> plan;
-  bool kept = false;                     ///< its endpoint's responses are cacheable
-  std::optional<http::response> answer;  ///< once it is there
-  int answers = 0;                       ///< responses from the node: 1, or 0 if it died first
-  bool cut = false;                      ///< the connection broke first
-  bool lacked_majority = false;          ///< a read was refused, as the node could not confirm that it is current
-  bool store_failed = false;             ///< after an I/O error, before the node has ended
-  bool granted_after_cut = false;        ///< the node reported success after the connection broke
+  bool kept = false;                            ///< its endpoint's responses are cacheable
+  std::optional<http::response> answer;         ///< once it is there
+  int answers = 0;                              ///< responses from the node: 1, or 0 if it died first
+  bool cut = false;                             ///< the connection broke first
+  bool lacked_majority = false;                 ///< a read was refused, as the node could not confirm that it is current
+  bool store_failed = false;                    ///< after an I/O error, before the node has ended
+  bool granted_after_cut = false;               ///< the node reported success after the connection broke
+  std::pair<std::uint64_t, std::uint64_t> row;  ///< the number and version in the response to a command
 };
 using exchange_ptr = std::shared_ptr<exchange>;
 
