@@ -90,10 +90,15 @@ class outage_run {
     return answer;
   }
 
-  bool may_ask(const context_declaration& asker, shard_id microservice) const {
-    return std::ranges::any_of(asker.asks, [&](const record_type* command) {
-      const auto& partner = *system_.receiver_of(*command);
-      return partner.microservice.index == microservice || may_ask(partner, microservice);
+  bool may_reach(const context_declaration& asker, const context_declaration& partner) const {
+    return &asker == &partner ||
+           std::ranges::any_of(asker.asks, [&](const record_type* command) { return may_reach(*system_.receiver_of(*command), partner); });
+  }
+  // Whether its chains can meet the microservice, or an aggregate that a chain of the microservice holds.
+  bool may_need(const context_declaration& asker, shard_id microservice) const {
+    return std::ranges::any_of(system_.contexts, [&](const context_declaration& dead) {
+      const auto is_shared = [&](const context_declaration& c) { return may_reach(asker, c) && may_reach(dead, c); };
+      return dead.microservice.index == microservice && std::ranges::any_of(system_.contexts, is_shared);
     });
   }
 
@@ -113,7 +118,7 @@ class outage_run {
       const auto operation = workload_.next(random_, known_);
       for (const auto& c : system_.contexts)
         if (c.resource && c.resource->collection == collection_of(operation.path) && c.microservice.index != victim)
-          check(operation, c.microservice, !http::is_reading(operation.verb) && may_ask(c, victim));
+          check(operation, c.microservice, !http::is_reading(operation.verb) && may_need(c, victim));
     }
   }
 
