@@ -1,8 +1,8 @@
 // One microservice is dead, and must cost only the requests that need it. Each run has a cluster that is split at random, default settings
 // and no other fault.
 //
-// A command needs its context and those that it may ask, as the declaration says. It may also wait for a chain of the dead one, if
-// that asks any of these. A read needs the microservice that has the rows.
+// A command needs its context and those that it may ask, as the declaration says. A chain of the dead microservice may hold an
+// aggregate in one of them, and the command then waits. A read needs the microservice that has the rows.
 #pragma once
 
 #include <cstdint>
