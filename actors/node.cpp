@@ -21,6 +21,7 @@
 #include "actors/calls/pause.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/ask_message.hpp"
+#include "actors/messaging/outbox_inquiry.hpp"
 #include "actors/messaging/reference_message.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
@@ -289,7 +290,7 @@ bool has_personal_text(const value& command, const std::set<std::string, std::le
 
 void node::ask(command_request r, response_handler on_answer) {
   if (r.is_external_fact) return store_fact(std::move(r), std::move(on_answer));
-  if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)
+  if (settings_.place.shards > 1 && system().contexts[r.context].is_reference_data)  // one shard has no copier
     on_answer = after_copying(std::move(on_answer), r.time_limit);
   if (r.idempotency) {
     const auto key = *r.idempotency;
@@ -315,7 +316,7 @@ void node::ask(command_request r, response_handler on_answer) {
   d->payload = std::move(r.command);
   d->trace = r.trace;
   d->principal = std::move(r.principal);
-  if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(context, shared_->settings.place);
+  if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(context, settings_);
   if (context.key_of) try {
       const process::step_label step{command_name(d->payload), context.name, 0, d->identity()};
       if (creates) d->to.key = process::run_step(step, [&] { return context.key_of(d->payload); });
@@ -369,8 +370,7 @@ bool node::redirect(storage::stored_message& m) const {
   const auto* const receiver = command ? system().receiver_of(command.type()) : nullptr;
   if (receiver == nullptr || !receiver->key_of) return false;
   m.to = {receiver->index, 0, receiver->key_of(command)};
-  const auto shard = settings_.place.shards == 1 ? settings_.place.shard : shared_->locations.shard_of(m.to, command);
-  m.ref.where = shard == settings_.place.shard ? shared_->locations.lane_of(m.to) : storage::lane_to_shard(receiver->index, shard);
+  m.ref.where = shared_->locations.lane_to(m.to, shared_->locations.shard_of(m.to, command));
   m.payload = std::move(command);
   return true;
 }
@@ -473,6 +473,7 @@ void node::receive_batch(message_batch messages, std::function<void(const batch_
   if (messages.context == ask_message::to_server) return send_to(shared_->directory.ask_server.get(), std::move(messages));
   if (messages.context == ask_message::to_client) return send_to(shared_->directory.ask_client.get(), std::move(messages));
   if (messages.context == journal_request::context) return send_to(shared_->directory.journal_server.get(), std::move(messages));
+  if (messages.context == outbox_inquiry::context) return send_to(shared_->directory.arrivals.get(), std::move(messages));
   if (messages.context == journal_piece::context) return receive_piece(std::move(messages));
   if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: the sender keeps the messages
   send_to(shared_->directory.arrivals.get(), incoming_batch{std::move(messages), std::move(done)});

@@ -16,6 +16,10 @@ namespace crema {
 struct context_declaration;
 }
 
+namespace crema::storage {
+struct journal_record;
+}
+
 namespace crema::actors {
 
 using std::chrono::milliseconds;
@@ -67,6 +71,14 @@ struct rule_call {
   const trace_context& trace;
 };
 
+/// One allocation of an aggregate's number.
+struct number_allocation {
+  const context_declaration& context;
+  std::string_view key;                                ///< of a keyed aggregate
+  const storage::journal_record* of_parent = nullptr;  ///< the record that creates a child, with its earlier messages
+  std::uint64_t next = 0;                              ///< the shard's next number
+};
+
 struct runtime_settings {
   shard_position place;  ///< the shard whose aggregates run here
   std::uint16_t partitions = 16;
@@ -116,6 +128,8 @@ struct runtime_settings {
   std::function<std::string()> random_token;
   /// Set by the simulation, which checks every decision: it is called in place of each rule, and calls that.
   std::function<result<outcome>(const rule_call&)> run_rule;
+  /// Set by the simulation, which gives an aggregate the same number in two layouts.
+  std::function<std::uint64_t(const number_allocation&)> choose_number;
   /// Converts to local time, represented as if it were UTC.
   std::function<timestamp(timestamp)> local_time = [](timestamp t) { return t; };
 };

@@ -102,16 +102,24 @@ void eraser::work_on(job& j) try {
   const auto phase = j.state.shards[shard_].phase;
   if (phase > j.state.phase() || phase == erasure_phase::complete) return retry_later(j, {});
   if (!shared_.store.has_capacity()) return retry_later(j, "The disk or the data file is full.");
+  if (!j.state.has_work()) return finish_phase(j);
   if (phase <= erasure_phase::searching) return search(j);
-  if (j.state.aggregates.empty() || (j.state.is_dry_run && phase == erasure_phase::purging)) return finish_phase(j);
+  if (phase <= erasure_phase::following) return follow(j);
   phase == erasure_phase::purging ? purge(j) : prepare_redaction(j);
 } catch (const std::exception& e) { retry_later(j, std::string("A step has failed, and is retried: ") + e.what()); }
 
 void eraser::search(job& j) {
-  if (j.state.phase() == erasure_phase::searching && j.state.related.empty()) return finish_phase(j);
   if (!j.search) j.search.emplace(shared_.system, j.state);
   if (!j.search->advance(*shared_.store.read(), shared_.types)) return;
   j.search->add_to(j.state);
+  finish_phase(j);
+}
+
+// What it misses because of new records, the redaction passes on to the recheck.
+void eraser::follow(job& j) {
+  if (!j.data) j.data.emplace(shared_.system, j.state);
+  if (!j.data->advance(*shared_.store.read(), shared_.types) && j.data->passes() <= quiet_passes_max) return;
+  j.data->add_to(j.state);
   finish_phase(j);
 }
 
@@ -179,7 +187,7 @@ void eraser::redact(job& j) {
   if (cancel_timers(storage::timers_to_cancel(*now, shared_.system, *j.data))) return;
   auto plan = storage::plan_redaction(*now, shared_.system, *j.data);
   if (const auto obstacle = clear_obstacles(plan)) return retry_later(j, *obstacle);
-  j.state.aggregates.insert(j.data->own_aggregates().begin(), j.data->own_aggregates().end());
+  j.data->add_to(j.state);
   redaction_step_ = redaction_step::committing;
   tell_consumers(plan);
   finish_phase(j, {.derived = std::move(plan.changes)});

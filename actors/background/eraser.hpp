@@ -71,6 +71,7 @@ class eraser {
   void send(const storage::erasure& state);
   void work_on(job& j);
   void search(job& j);
+  void follow(job& j);
   void prepare_redaction(job& j);
   void continue_redaction(job& j);
   void redact(job& j);

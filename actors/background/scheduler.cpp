@@ -166,15 +166,13 @@ class schedule_service : public base_actor {
 
   std::shared_ptr<storage::journal_record> record_of(const schedule_declaration& declared, value command) const {
     const auto& receiver = *shared_.system.receiver_of(command.type());
-    const auto here = shared_.settings.place;
     auto r = shared_.records.new_record({receiver.index, 0, {}});
     auto& m = r->messages.emplace_back();
     m.from = r->subject;
     m.to = {receiver.index, declared.to, receiver.key_of ? receiver.key_of(command) : std::string()};
     const bool is_new = declared.to == 0 && !receiver.key_of;
-    if (is_new) m.to.id = shared_.contexts[receiver.index].allocate_id(receiver, here);
-    const auto shard = here.shards == 1 || is_new ? here.shard : shared_.locations.shard_of(m.to, command);
-    m.ref.where = shard == here.shard ? shared_.locations.lane_of(m.to) : storage::lane_to_shard(receiver.index, shard);
+    if (is_new) m.to.id = shared_.contexts[receiver.index].allocate_id(receiver, shared_.settings);
+    m.ref.where = shared_.locations.lane_to(m.to, shared_.locations.shard_of(m.to, command, is_new));
     m.correlation = r->correlation = m.to;  // so a new number counts as allocated
     const std::uint64_t trace_id[] = {shared_.random.next(), shared_.random.next()};
     std::memcpy(r->trace.trace_id.data(), trace_id, sizeof trace_id);

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "actors/messaging/timer_gate.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
@@ -24,7 +27,9 @@ struct timers_on_disk {};
 
 class timer_service : public base_actor {
  public:
-  timer_service(caf::actor_config& cfg, const timers_dependencies& shared) : base_actor(cfg), shared_(shared) {}
+  timer_service(caf::actor_config& cfg, const timers_dependencies& shared) : base_actor(cfg), shared_(shared) {
+    for (const auto& c : shared.system.contexts) queues_.push_back({c.index, !shared.locations.senders_to(c).empty()});
+  }
 
   caf::behavior make_behavior() override {
     // Timers are read after a barrier, when the disk reflects all that a predecessor fired or that was set. Register before the barrier, so
@@ -41,11 +46,17 @@ class timer_service : public base_actor {
         [this](const stored_message_ptr& m) {
           if (m->ref.id.sequence <= read_up_to_.value_or(0)) return;
           const auto now_ms = read_clock();
-          add(m->ref.id, timer_of(*m, now_ms, shared_.time.pending_jump_ms()), now_ms);
+          add(queues_[m->to.context], m->ref.id, timer_of(*m, now_ms, shared_.time.pending_jump_ms()), now_ms);
           fire_due();
         },
         [this](const timer_cancelled& m) {
-          due_.erase({m.due_ms, m.id});
+          for (auto& q : queues_) q.due.erase({m.due_ms, m.id});
+        },
+        [this](const timer_clearance& m) {
+          auto& q = queues_[m.context];
+          q.asks_again_ms = 0;
+          if (m.jumped_ms == jumped_ms_) q.cleared_until_ms = m.due_by_ms;
+          fire_due();
         },
         [this](const suspension_changed& m) {
           is_suspended_ = m.now != nullptr;
@@ -69,13 +80,25 @@ class timer_service : public base_actor {
     std::int64_t pending_jump_ms = 0;  // when it was set
   };
 
+  // The timers of one context.
+  struct queue {
+    std::uint16_t context = 0;
+    bool has_senders = false;                                             // in other shards
+    std::map<std::pair<std::int64_t, storage::message_id>, timer> due{};  // by the current wall clock
+    std::int64_t cleared_until_ms = 0;                                    // what the senders had stored by then has arrived
+    std::int64_t asks_again_ms = 0;                                       // steady clock
+
+    std::int64_t next_ms() const { return due.empty() ? std::numeric_limits<std::int64_t>::max() : due.begin()->first.first; }
+    bool is_held(std::int64_t now_ms) const { return has_senders && next_ms() <= now_ms && next_ms() > cleared_until_ms; }
+  };
+
   static timer timer_of(const storage::stored_message& m, std::int64_t set_at_ms, std::int64_t pending_jump_ms = 0) {
     return m.is_due_at_instant ? timer{m.due_ms, m.due_ms} : timer{m.due_ms, m.due_ms, set_at_ms, pending_jump_ms};
   }
 
-  void add(storage::message_id id, const timer& t, std::int64_t now_ms) {
+  void add(queue& q, storage::message_id id, const timer& t, std::int64_t now_ms) {
     const auto ahead_ms = t.set_at_ms - now_ms;
-    due_[{t.due_ms - (ahead_ms > shared_.settings.clock_jump_min.count() ? ahead_ms : 0), id}] = t;
+    q.due[{t.due_ms - (ahead_ms > shared_.settings.clock_jump_min.count() ? ahead_ms : 0), id}] = t;
   }
 
   void await_commit() {
@@ -86,7 +109,7 @@ class timer_service : public base_actor {
   void load() {
     if (!read_up_to_) {
       read_up_to_ = shared_.journal.durable() - 1;
-      std::erase_if(due_, [&](const auto& entry) { return entry.first.second.sequence <= *read_up_to_; });
+      for (auto& q : queues_) std::erase_if(q.due, [&](const auto& entry) { return entry.first.second.sequence <= *read_up_to_; });
     }
     const auto now_ms = read_clock();
     const auto stored = shared_.store.read();
@@ -97,7 +120,8 @@ class timer_service : public base_actor {
       const auto m = decode_waiting(at->value(), shared_.types);
       if (m.ref.id.sequence > *read_up_to_) continue;
       const auto* const r = m.due_ms > now_ms && !m.is_due_at_instant ? records.find(m.ref.id.sequence) : nullptr;
-      add(m.ref.id, timer_of(m, r != nullptr ? storage::decode_head(r->sequence, r->body, shared_.types).at.ms : now_ms), now_ms);
+      add(queues_[m.to.context], m.ref.id,
+          timer_of(m, r != nullptr ? storage::decode_head(r->sequence, r->body, shared_.types).at.ms : now_ms), now_ms);
     }
     if (!there) return unread_.reset();
     unread_ = at->key();
@@ -111,29 +135,53 @@ class timer_service : public base_actor {
       const auto by_ms = jumped_ms - std::exchange(jumped_ms_, jumped_ms);
       now_ms = shared_.time.wall().ms;  // the first reading may precede the jump
       armed_for_ms_ = 0;
-      for (auto& [key, t] : std::exchange(due_, {})) {
-        const bool was_set_after_jump =
-            t.pending_jump_ms > 0 && std::abs(t.pending_jump_ms - by_ms) <= shared_.settings.clock_jump_min.count();
-        const auto moved_ms = was_set_after_jump ? by_ms : 0;
-        add(key.second, {t.stored_due_ms, t.due_ms + moved_ms, t.set_at_ms + moved_ms}, now_ms);
-      }
+      for (auto& q : queues_) move_timers(q, by_ms, now_ms);
     }
     return now_ms;
+  }
+
+  void move_timers(queue& q, std::int64_t by_ms, std::int64_t now_ms) {
+    q.cleared_until_ms = 0;
+    for (auto& [key, t] : std::exchange(q.due, {})) {
+      const bool was_set_after_jump =
+          t.pending_jump_ms > 0 && std::abs(t.pending_jump_ms - by_ms) <= shared_.settings.clock_jump_min.count();
+      const auto moved_ms = was_set_after_jump ? by_ms : 0;
+      add(q, key.second, {t.stored_due_ms, t.due_ms + moved_ms, t.set_at_ms + moved_ms}, now_ms);
+    }
+  }
+
+  // The queue with the earliest timer, of those that are not held; null if there is none.
+  queue* first_queue(std::int64_t now_ms) {
+    queue* first = nullptr;
+    for (auto& q : queues_)
+      if (!q.due.empty() && !q.is_held(now_ms) && (first == nullptr || q.due.begin()->first < first->due.begin()->first)) first = &q;
+    return first;
   }
 
   // One batch for each commit, so that requests never queue behind many timers that are due together.
   void fire_due() {
     if (barriers_ > 0 || is_suspended_) return;
     const auto now = read_clock();
-    for (auto left = shared_.settings.timer_batch_size; !due_.empty() && due_.begin()->first.first <= now; --left) {
-      const auto id = due_.begin()->first.second;
+    auto* q = first_queue(now);
+    for (auto left = shared_.settings.timer_batch_size; q != nullptr && q->next_ms() <= now; --left, q = first_queue(now)) {
+      const auto id = q->due.begin()->first.second;
       if (left == 0 || id.sequence >= shared_.journal.durable()) return await_commit();
-      const auto key = storage::timer_key(due_.begin()->second.stored_due_ms, id);
-      due_.erase(due_.begin());
+      const auto key = storage::timer_key(q->due.begin()->second.stored_due_ms, id);
+      q->due.erase(q->due.begin());
       const auto stored = shared_.store.read();
       if (const auto entry = stored->get(storage::table::timers, key)) fire(decode_waiting(*entry, shared_.types));  // else: cancelled
     }
-    arm();
+    if (q != nullptr) arm(q->next_ms());
+    for (auto& held : queues_)
+      if (held.is_held(now)) request_clearance(held, now);
+  }
+
+  // The request is lost if its receiver restarts.
+  void request_clearance(queue& q, std::int64_t now_ms) {
+    arm(now_ms + look_again_ms);
+    if (shared_.time.steady_ms() < q.asks_again_ms) return;
+    q.asks_again_ms = shared_.time.steady_ms() + look_again_ms;
+    send_to(shared_.directory.arrivals.get(), timer_clearance{q.context, now_ms, jumped_ms_});
   }
 
   void fire(const storage::stored_message& m) {
@@ -152,9 +200,7 @@ class timer_service : public base_actor {
     shared_.dispatcher.dispatch(written->messages.front());
   }
 
-  void arm() {
-    if (due_.empty()) return;
-    const auto next = due_.begin()->first.first;
+  void arm(std::int64_t next) {
     if (armed_for_ms_ != 0 && armed_for_ms_ <= next) return;
     const auto wait = std::clamp<std::int64_t>(next - shared_.time.wall().ms, 1, look_again_ms);
     armed_for_ms_ = shared_.time.wall().ms + wait;
@@ -162,8 +208,8 @@ class timer_service : public base_actor {
   }
 
   const timers_dependencies shared_;
-  std::map<std::pair<std::int64_t, storage::message_id>, timer> due_;  // by the current wall clock
-  std::int64_t jumped_ms_ = 0;                                         // the clock jumps already applied to due_
+  std::vector<queue> queues_;   // by context
+  std::int64_t jumped_ms_ = 0;  // the clock jumps already applied to them
   bool is_suspended_ = false;
   std::optional<std::string> unread_{std::in_place};  // the key at which loading continues; nullopt: it has ended
   std::optional<std::uint64_t> read_up_to_;           // timers up to this sequence are read from disk

@@ -2,7 +2,7 @@
 //
 // A timer is due at its stored wall clock time, so a step forward fires the timers that it passes. If the clock is far behind the time at
 // which a timer was set, the timer's delay starts again. One that is set between a step and its adoption keeps its delay. A timer at an
-// instant never moves.
+// instant never moves. A timer that is due first waits for earlier messages from other shards (actors/messaging/timer_gate.hpp).
 #pragma once
 
 #include <vector>
@@ -11,6 +11,7 @@
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
+#include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/shard_dependencies.hpp"
@@ -23,6 +24,7 @@ struct timers_dependencies : shard_dependencies {
   message_dispatcher& dispatcher;
   actors::directory& directory;
   span_recorder& spans;
+  const locator& locations;
 };
 
 /// `parent` monitors it.

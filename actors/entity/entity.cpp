@@ -542,7 +542,6 @@ void entity::send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far) {
   c.replies.resize(c.replies.size() + o.asks.size());
   c.questions.clear();
   c.questions.reserve(o.asks.size());
-  c.open = o.asks.size();
   for (auto to = receivers.begin(); auto& request : o.asks) {
     const auto& receiver = shared_.system.contexts[to->context];
     auto a = std::make_shared<delivery>(
@@ -560,7 +559,7 @@ void entity::send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far) {
     if (d->deadline_ms != 0) a->deadline_ms = std::min(a->deadline_ms, d->deadline_ms);
     if (!continues_work) a->client = d->client;
     c.questions.push_back({asks_, a->trace.span_id, command_name(a->payload), receiver.index, a->to.id, now_us});
-    send_ask(std::move(a), shared_.settings.place.shards > 1 && (request.to || receiver.key_of || shared_.locations.is_foreign(receiver)));
+    send_ask(std::move(a), !request.to);
   }
   d->stop_own_time();
   c.if_rejected = std::move(o.if_rejected);
@@ -568,15 +567,14 @@ void entity::send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far) {
   open_ = std::move(so_far);
 }
 
-// A partner with the asker's own number lives in its shard, unless it belongs to another microservice.
-inline void entity::send_ask(delivery_ptr ask, bool may_be_elsewhere) {
-  if (may_be_elsewhere)
-    if (const auto shard = shared_.locations.shard_of(ask->to, ask->payload); shard != shared_.settings.place.shard)
-      return send_to(shared_.directory.ask_client.get(), outgoing_ask(std::move(ask), shard));
+inline void entity::send_ask(delivery_ptr ask, bool keeps_number) {
+  if (const auto shard = shared_.locations.shard_of(ask->to, ask->payload, keeps_number); shard != shared_.settings.place.shard)
+    return send_to(shared_.directory.ask_client.get(), outgoing_ask(std::move(ask), shard));
   if (const auto bulkhead = shared_.directory.bulkhead(ask->to.context).get()) return send_to(bulkhead, std::move(ask));
   shared_.dispatcher.deliver(std::move(ask));
 }
 
+// The first ask that a rule rejects gives the response, in whichever order the replies arrive.
 void entity::on_reply(ask_reply& r) {
   if (!open_) return;  // its chain has failed
   auto& c = *open_;
@@ -586,10 +584,16 @@ void entity::on_reply(ask_reply& r) {
   record_answered(*c.cause, *at, r);
   at->ask = 0;
   c.cause->depends_on = std::max(c.cause->depends_on, r.depends_on);
-  if (r.refused) return fail_decision(std::move(open_), *r.refused);
-  for (const auto& cause : r.causes) c.cause->causes.push_back(cause);
-  *(c.replies.end() - (c.questions.end() - at)) = std::move(r.answer);
-  if (--c.open > 0) return;
+  if (r.refused && is_operational_error(r.refused->kind)) return fail_decision(std::move(open_), *r.refused);
+  if (r.refused) {
+    c.rejected = std::move(r.refused);
+    c.questions.erase(at, c.questions.end());
+  } else if (!c.rejected) {
+    for (const auto& cause : r.causes) c.cause->causes.push_back(cause);
+    *(c.replies.end() - (c.questions.end() - at)) = std::move(r.answer);
+  }
+  if (std::ranges::any_of(c.questions, [](const question& q) { return q.ask != 0; })) return;
+  if (c.rejected) return fail_decision(std::move(open_), rejection(*c.rejected));
   auto cause = std::move(c.cause);
   if (cause->is<delivery::ask>()) cause->start_own_time(shared_.time.steady_us());
   decide(cause, std::move(open_), true);
@@ -659,7 +663,7 @@ std::shared_ptr<storage::journal_record> entity::make_record(const delivery& d, 
 entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outcome& o, value next, const lock_view& seen, timestamp at) {
   const bool is_asked = d->is<delivery::ask>(), is_step = !o.events.empty() || o.has_effects();
   if (is_asked && !is_step) {
-    if (const auto in = shared_.settings.place; in.shards > 1 && state_.last_sequence != 0)
+    if (const auto in = shared_.settings.place; in.shards > 1 && state_.last_sequence != 0)  // one journal orders itself
       d->causes.push_back({in.shard, state_.last_sequence});
     return reply(*d, std::move(o.answer));
   }
@@ -800,9 +804,7 @@ void entity::answer_sender(delivery& d, const rejection_handler& handler, const 
   m.correlation = d.correlation;
   m.principal = d.principal;
   m.trace = own_span_;
-  const auto here = shared_.settings.place;
-  const auto shard = here.shards == 1 ? here.shard : shared_.locations.shard_map->of(m.to.context, m.to.id);
-  m.ref.where = shard == here.shard ? shared_.locations.lane_of(m.to) : storage::lane_to_shard(m.to.context, shard);
+  m.ref.where = shared_.locations.lane_to(m.to, shared_.locations.shard_of(m.to));
   const auto r = make_record(d, shared_.records.now());
   r->messages.push_back(std::move(m));
   consume(d, r);

@@ -101,9 +101,9 @@ class entity : public base_actor {
     transaction_manager* const root_of;
     delivery_ptr cause;
     std::vector<value> if_rejected;
-    std::vector<value> replies;       // of all rounds
-    std::vector<question> questions;  // of this round, whose replies are the last ones
-    std::size_t open = 0;
+    std::vector<value> replies;         // of all rounds
+    std::vector<question> questions;    // of this round, whose replies are the last ones
+    std::optional<rejection> rejected;  // by the partner after the last of `questions`; the later ones no longer count
   };
   using decision_ptr = std::unique_ptr<open_decision>;
 
@@ -169,7 +169,7 @@ class entity : public base_actor {
 
   // Asking partners
   void send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far);
-  void send_ask(delivery_ptr ask, bool may_be_elsewhere);
+  void send_ask(delivery_ptr ask, bool keeps_number);
   void on_reply(ask_reply& r);
   void fail_decision(decision_ptr failed, const rejection& why);
   void repeat(delivery_ptr d, const open_decision& aborted);

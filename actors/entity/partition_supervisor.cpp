@@ -89,7 +89,7 @@ class active_entities {
     std::optional<std::uint64_t> stored;
     if (shared_.store.may_contain(storage::table::index, key))
       stored = storage::read_number(*shared_.store.read(), storage::table::index, key);
-    if (!stored) return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(context_, shared_.settings.place);
+    if (!stored) return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(context_, shared_.settings, to.key);
     if (make_room_in(stored_ids_)) stored_ids_[to.key] = *stored;
     return *stored;
   }

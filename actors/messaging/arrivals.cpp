@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <crema/text.hpp>
+#include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/lost_records.hpp"
@@ -14,6 +15,11 @@ namespace crema::actors {
 namespace {
 
 struct predecessor_is_on_disk {};
+struct ask_senders_again {};
+struct inquiry_is_due {
+  shard_id from = 0;
+  outbox_inquiry question;
+};
 
 // Records each message from another shard exactly once: the sender's position is stored in the same record as its messages. They are then
 // dispatched like local messages.
@@ -26,7 +32,19 @@ class arrivals : public base_actor {
     return handle([this](predecessor_is_on_disk) { begin(); },
                   [this](const incoming_batch& a) {
                     if (is_ready_ && shared_.dispatcher.has_capacity(index_of(a.what))) take(a);
-                  });
+                    gate_.proceed();
+                  },
+                  [this](const timer_clearance& wanted) {
+                    gate_.request(wanted);
+                    keep_asking();
+                  },
+                  [this](ask_senders_again) {
+                    will_ask_ = false;
+                    gate_.ask_again();
+                    keep_asking();
+                  },
+                  [this](const message_batch& b) { receive_inquiry(b); },
+                  [this](const inquiry_is_due& m) { gate_.answer(m.from, m.question); });
   }
 
   const char* name() const override { return "crema.arrivals"; }
@@ -36,14 +54,26 @@ class arrivals : public base_actor {
 
   void begin() {
     for (auto& [key, lost] : storage::read_lost_arrivals(*shared_.store.read())) {
-      if (!take({{lost.from, shared_.locations.settings.place.shard, lost.context, {}, std::move(lost.messages)},
-                 [](const batch_receipt&) {}}))
+      if (!take({{lost.from, shared_.settings.place.shard, lost.context, {}, std::move(lost.messages)}, [](const batch_receipt&) {}}))
         return;
       append_request done;
       done.derived.meta.emplace_back(key, "");
       shared_.journal.append(std::move(done));
     }
     is_ready_ = true;
+  }
+
+  void keep_asking() {
+    if (gate_.is_asking() && !std::exchange(will_ask_, true)) send_after(this, timer_gate::ask_every, ask_senders_again{});
+  }
+
+  void receive_inquiry(const message_batch& b) try {
+    const auto inquiry = outbox_inquiry::decode(b.messages);
+    if (!inquiry.is_answer) return shared_.journal.after_durable(this, inquiry_is_due{b.from, inquiry});
+    gate_.take_answer(b.from, inquiry);
+  } catch (const decode_error& e) {
+    telemetry::log(telemetry::level::error, "cannot read an inquiry from another shard",
+                   {{"shard", std::to_string(b.from)}, {"why", e.what()}});
   }
 
   storage::message_id& last_from(shard_id from, stored_id context) {
@@ -54,7 +84,7 @@ class arrivals : public base_actor {
 
   // Returns false at a message that this version cannot read. That one and all later ones stay in the sender's outbox.
   bool decode(const message_batch& b, std::vector<storage::stored_message>& into) const {
-    const auto reader = "The context " + in_quotes(shared_.locations.system.contexts[index_of(b)].name);
+    const auto reader = "The context " + in_quotes(shared_.system.contexts[index_of(b)].name);
     try {
       for (wire::reader in(b.messages); !in.done();) into.push_back(storage::decode_message(in, shared_.types));
     } catch (const decode_error& e) {
@@ -99,13 +129,19 @@ class arrivals : public base_actor {
     const auto written = shared_.journal.append(std::move(request));
     if (!written) return false;
     last_from(b.from, b.context) = last;
-    for (const auto& m : written->messages) shared_.dispatcher.dispatch(m);
+    for (const auto& m : written->messages) {
+      if (shared_.system.contexts[m.to.context].creates_child(m.payload.type())) shared_.contexts[m.to.context].note_allocated(m.to.id);
+      shared_.dispatcher.dispatch(m);
+    }
     return true;
   }
 
   const arrivals_dependencies shared_;
   bool is_ready_ = false;                                               // the predecessor's appends are durable
   std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;  // the last message appended
+  timer_gate gate_{shared_,
+                   [this](shard_id from, stored_id context) { return is_ready_ ? last_from(from, context) : storage::message_id{}; }};
+  bool will_ask_ = false;
 };
 
 }  // namespace

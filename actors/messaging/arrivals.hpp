@@ -1,15 +1,15 @@
-// Records the durable messages that relays of other shards send.
+// Records the durable messages that relays of other shards send, and tells the timers when these have all arrived.
 #pragma once
 
 #include <functional>
+#include <vector>
 
 #include <crema/record.hpp>
+#include "actors/messaging/timer_gate.hpp"
 #include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/unreadable_input.hpp"
 
 namespace crema::actors {
@@ -20,9 +20,9 @@ struct incoming_batch {
   std::function<void(const batch_receipt&)> done;
 };
 
-struct arrivals_dependencies : shard_dependencies {
+struct arrivals_dependencies : timer_gate_dependencies {
   record_clock& records;
-  const locator& locations;
+  std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   unreadable_input& unreadable;
 };

@@ -78,11 +78,19 @@ struct context_status {
   bulkhead_status bulkhead;
   service_status service;
 
-  std::uint64_t allocate_id(const context_declaration& of, shard_position shard) noexcept {
-    const auto in = of.microservice.within(shard);
+  /// `key`: of a keyed aggregate. `of_parent`: the record that creates a child.
+  std::uint64_t allocate_id(const context_declaration& of, const runtime_settings& s, std::string_view key = {},
+                            const storage::journal_record* of_parent = nullptr) {
+    const auto in = of.microservice.within(s.place);
     auto before = last_id.load();
+    if (s.choose_number) return note_allocated(s.choose_number({of, key, of_parent, next_number(before, in)}));
     while (!last_id.compare_exchange_weak(before, next_number(before, in))) {}
     return next_number(before, in);
+  }
+  /// For a number that was allocated elsewhere. Returns it.
+  std::uint64_t note_allocated(std::uint64_t id) noexcept {
+    for (auto last = last_id.load(); last < id && !last_id.compare_exchange_weak(last, id);) {}
+    return id;
   }
   /// The message count of this lane, and of the lanes that share its limit.
   std::atomic<std::int64_t>& waiting_in(storage::lane where) noexcept {

@@ -47,7 +47,7 @@ class root_supervisor : public supervisor {
     if (std::ranges::any_of(shared_.system.schedules, fires_here)) all.push_back({"schedules"});
     all.push_back({"builder", &shared_.directory.builder});
     if (shared_.settings.faults_enabled) all.push_back({"faults", &shared_.directory.fault_injector});
-    if (shared_.settings.place.shards > 1) {
+    if (shared_.settings.place.shards > 1) {  // they would have nobody to talk to
       all.push_back({"arrivals", &shared_.directory.arrivals});
       all.push_back({"references", &shared_.directory.reference_copier});
       all.push_back({"askClient", &shared_.directory.ask_client});
@@ -76,11 +76,13 @@ class root_supervisor : public supervisor {
     auto& s = shared_;
     const auto& which = children()[i].name;
     if (which == "admission") return spawn_admission(*this, {s, s.spans, s.requests, s.dispatcher});
-    if (which == "timers") return spawn_timers(*this, {s, s.records, s.contexts, s.dispatcher, s.directory, s.spans});
+    if (which == "timers") return spawn_timers(*this, {s, s.records, s.contexts, s.dispatcher, s.directory, s.spans, s.locations});
     if (which == "schedules") return spawn_scheduler(*this, {s, s.random, s.records, s.contexts, s.locations, s.dispatcher, s.duties});
     if (which == "bookkeeper") return spawn_bookkeeper(*this, {s, s.records, s.books, s.send_to_shard, s.unreadable, s.duties});
     if (which == "builder") return spawn_builder(*this, {s, s.duties});
-    if (which == "arrivals") return spawn_arrivals(*this, {s, s.records, s.locations, s.dispatcher, s.unreadable});
+    if (which == "arrivals")
+      return spawn_arrivals(
+          *this, {{s, s.locations, s.directory, s.send_to_shard, s.is_shard_down}, s.records, s.contexts, s.dispatcher, s.unreadable});
     if (which == "askClient")
       return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.send_to_shard, s.open_circuits, s.is_shard_down});
     if (which == "askServer") return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.directory, s.send_to_shard});

@@ -55,9 +55,7 @@ bool step_builder::satisfies(const std::function<bool(const void* state)>& predi
 
 std::string step_builder::key_of(const context_declaration& receiver, const value& command) const {
   if (!receiver.key_of) return {};
-  return run([&, is_sharded = shared_.settings.place.shards > 1] {
-    return is_sharded ? address_key(receiver, command) : receiver.key_of(command);
-  });
+  return run([&] { return address_key(receiver, command); });
 }
 
 std::vector<storage::stored_message> step_builder::effects_of(const storage::journal_record& r, const outcome& o) const {
@@ -132,11 +130,8 @@ void step_builder::add_commands(storage::journal_record& r, const policy_declara
     storage::address to{p.receiver, r.subject.id, {}};
     if (receiver.key_of) to = {p.receiver, 0, key_of(receiver, command)};
     if (number) to.id = *number;
-    if (receiver.creates_child(command.type())) to.id = allocate_child(r.subject.id, receiver, command);
-    auto where = shared_.locations.lane_of(to);
-    // A receiver with the sender's own number lives in the same shard, unless it is foreign.
-    if (const auto in = shared_.settings.place; in.shards > 1 && (number || receiver.key_of || shared_.locations.is_foreign(receiver)))
-      if (const auto shard = shared_.locations.shard_of(to, command); shard != in.shard) where = storage::lane_to_shard(to.context, shard);
+    if (receiver.creates_child(command.type())) to.id = allocate_child(r, receiver, command);
+    const auto where = shared_.locations.lane_to(to, shared_.locations.shard_of(to, command, !number));
     add_message(r, std::move(to), where, std::move(command));
   }
 }
@@ -154,12 +149,14 @@ storage::stored_message step_builder::call_of(const storage::journal_record& r, 
   return m;
 }
 
-// The number becomes durable with the message that carries it, so a redelivery reaches the same child.
-std::uint64_t step_builder::allocate_child(std::uint64_t parent, const context_declaration& child, const value& command) const {
-  if (run([&] { return child.placement_hash(command); }) != parent)
+// The parent's shard allocates, also for another microservice. The number becomes durable with the message that carries it, so a
+// redelivery reaches the same child.
+std::uint64_t step_builder::allocate_child(const storage::journal_record& of_parent, const context_declaration& child,
+                                           const value& command) const {
+  if (run([&] { return child.placement_hash(command); }) != of_parent.subject.id)
     throw std::logic_error("'" + std::string(command.type().name) + "' must have its parent's number in '" +
                            std::string(child.state->fields[child.parent->field].name) + "'; use number_as<…> in the policy");
-  return shared_.contexts[child.index].allocate_id(child, shared_.settings.place);
+  return shared_.contexts[child.index].allocate_id(child, shared_.settings, {}, &of_parent);
 }
 
 }  // namespace crema::actors

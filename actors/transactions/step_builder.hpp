@@ -47,7 +47,7 @@ class step_builder {
   void add_consequences(storage::journal_record& r, const value& event) const;
   void add_commands(storage::journal_record& r, const policy_declaration& p, const value& event, const event_meta& meta) const;
   storage::stored_message call_of(const storage::journal_record& r, const call_request& c) const;
-  std::uint64_t allocate_child(std::uint64_t parent, const context_declaration& child, const value& command) const;
+  std::uint64_t allocate_child(const storage::journal_record& of_parent, const context_declaration& child, const value& command) const;
 
   const step_dependencies& shared_;
   const context_declaration& context_;

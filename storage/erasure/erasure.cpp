@@ -17,7 +17,7 @@ constexpr std::string_view erasure_prefix = "erasure/";  // FROZEN
 
 void drop_used_inputs(erasure& e) {
   if (e.phase() > erasure_phase::searching) e.named.clear(), e.related.clear();
-  if (e.phase() >= erasure_phase::purging) e.secret.clear(), e.accounts.clear();
+  if (e.phase() >= erasure_phase::purging) e.secret.clear(), e.accounts.clear(), e.texts.clear(), e.keys.clear(), e.mandatory.clear();
 }
 
 std::optional<std::uint64_t> parse_personal_value(const system_declaration& system, std::string_view subject) {
@@ -53,11 +53,25 @@ rejection invalid_subjects(const system_declaration& system) {
 }  // namespace
 
 std::string_view name_of(erasure_phase phase) noexcept {
-  constexpr std::string_view names[] = {"searching", "searching", "redacting", "rechecking", "purging", "complete"};
-  return names[static_cast<std::size_t>(phase)];
+  constexpr std::string_view names[] = {"redacting", "rechecking", "purging", "complete"};
+  if (phase < erasure_phase::redacting) return "searching";
+  return names[static_cast<std::size_t>(phase) - static_cast<std::size_t>(erasure_phase::redacting)];
 }
 
 erasure_phase erasure::phase() const { return std::ranges::min_element(shards, {}, &shard_progress::phase)->phase; }
+
+// Two phases only tell other shards what a later phase finds by itself. One shard saves their scans.
+bool erasure::has_work() const {
+  switch (phase()) {
+    case erasure_phase::resolving: return std::ranges::count(wanted, 0, &dated_aggregate::at_ms) > 0;
+    case erasure_phase::identifying: return true;
+    case erasure_phase::searching: return !related.empty();
+    case erasure_phase::collecting:
+    case erasure_phase::following: return shards.size() > 1 && !aggregates.empty();
+    case erasure_phase::purging: return !is_dry_run && !aggregates.empty();
+    default: return !aggregates.empty();
+  }
+}
 
 void erasure::finish_phase(shard_id shard) {
   shards[shard] = {static_cast<erasure_phase>(static_cast<int>(shards[shard].phase) + 1)};
@@ -66,6 +80,10 @@ void erasure::finish_phase(shard_id shard) {
 
 void erasure::merge(const erasure& other) {
   aggregates.insert(other.aggregates.begin(), other.aggregates.end());
+  wanted.insert(other.wanted.begin(), other.wanted.end());
+  texts.insert(other.texts.begin(), other.texts.end());
+  keys.insert(other.keys.begin(), other.keys.end());
+  mandatory.insert(other.mandatory.begin(), other.mandatory.end());
   related.insert(other.related.begin(), other.related.end());
   accounts.insert(other.accounts.begin(), other.accounts.end());
   for (std::size_t s = 0; s < shards.size(); ++s) shards[s] = std::max(shards[s], other.shards.at(s));
@@ -79,7 +97,7 @@ std::string erasure::encode() const {
   out.bytes(id);
   out.varint(static_cast<std::uint64_t>(requested_at.ms));
   out.varint(is_dry_run ? 1 : 0);
-  for (const auto* const digests : {&named, &related, &accounts}) {
+  for (const auto* const digests : {&named, &related, &accounts, &texts, &keys, &mandatory}) {
     out.varint(digests->size());
     for (const auto digest : *digests) out.varint(digest);
   }
@@ -100,7 +118,7 @@ std::string erasure::encode() const {
 erasure erasure::decode(std::string_view bytes) {
   wire::reader in(bytes);
   erasure e{std::string(in.bytes()), {static_cast<std::int64_t>(in.varint())}, in.varint() != 0};
-  for (auto* const digests : {&e.named, &e.related, &e.accounts})
+  for (auto* const digests : {&e.named, &e.related, &e.accounts, &e.texts, &e.keys, &e.mandatory})
     for (auto n = in.varint(); n > 0; --n) digests->insert(in.varint());
   for (auto* const some : {&e.wanted, &e.aggregates})
     for (auto n = in.varint(); n > 0; --n)

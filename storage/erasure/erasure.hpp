@@ -19,8 +19,11 @@ namespace crema::storage {
 
 /// FROZEN: the numbers are on disk.
 enum class erasure_phase : std::uint8_t {
+  resolving,    ///< finds where the conversations of the named aggregates began
   identifying,  ///< finds the aggregates that the request names, and what identifies their person
   searching,    ///< for the person's other aggregates
+  collecting,   ///< finds the person's values
+  following,    ///< finds those of them that are part of a key
   redacting,    ///< records and rows
   rechecking,   ///< redacts what was in transit meanwhile
   purging,      ///< files and copies
@@ -41,7 +44,7 @@ struct erasure {
   static constexpr stored_id batch_context{stored_id_count + 1};
 
   struct shard_progress {
-    erasure_phase phase = erasure_phase::identifying;
+    erasure_phase phase = erasure_phase::resolving;
     std::uint64_t revision = 0;  ///< orders the changes of `obstacle`
     std::string obstacle{};      ///< a sentence for operators; empty: none
     friend auto operator<=>(const shard_progress&, const shard_progress&) = default;
@@ -51,16 +54,20 @@ struct erasure {
   timestamp requested_at{};
   bool is_dry_run = false;  ///< it only finds the aggregates
   // Digests (person_digest.hpp), so that a request that finds nothing leaves no personal data on the disk.
-  std::set<std::uint64_t> named{};         ///< values to search for; dropped after the search
-  std::set<std::uint64_t> related{};       ///< values and accounts to which those have led; likewise
-  std::set<std::uint64_t> accounts{};      ///< to remove from the records; dropped before the purge
-  std::set<dated_aggregate> wanted{};      ///< aggregates to search for
-  std::set<dated_aggregate> aggregates{};  ///< the person's, in all shards
-  std::string secret{};                    ///< random, for pseudonyms; dropped before the purge
+  std::set<std::uint64_t> named{};              ///< values to search for; dropped after the search
+  std::set<std::uint64_t> related{};            ///< values and accounts to which those have led; likewise
+  std::set<std::uint64_t> accounts{};           ///< to remove from the records; dropped before the purge
+  std::set<std::uint64_t> texts{};              ///< the person's; likewise
+  std::set<std::uint64_t> keys{}, mandatory{};  ///< those that are part of a key, or must not be empty; likewise
+  std::set<dated_aggregate> wanted{};           ///< aggregates to search for
+  std::set<dated_aggregate> aggregates{};       ///< the person's, in all shards
+  std::string secret{};                         ///< random, for pseudonyms; dropped before the purge
   std::vector<shard_progress> shards{};
 
   /// The phase of the slowest shard.
   erasure_phase phase() const;
+  /// Whether the present phase can find or change anything. Otherwise it need not read the journal.
+  bool has_work() const;
   void finish_phase(shard_id shard);
   /// Commutative and idempotent. Both have the same id and number of shards.
   void merge(const erasure& other);

@@ -29,6 +29,8 @@ std::optional<std::uint64_t> digest_of_value(const text_formats& formats, const 
   return digest(plainly_spelled(formats.canonicalized(field, value).value_or(std::string(*text))));  // a rule may have composed it
 }
 
+std::uint64_t digest_of_text(std::string_view text) noexcept { return checksum(text, 3); }
+
 std::optional<std::uint64_t> digest_of_account(const principal& who, account_scope scope) {
   if (!is_customer(who) || who.id().empty()) return std::nullopt;
   return checksum(who.id(), 1 + static_cast<std::uint64_t>(scope));

@@ -13,6 +13,9 @@ namespace crema::storage {
 /// and the separators in a long number. nullopt: the value is empty, or of another kind.
 std::optional<std::uint64_t> digest_of_value(const text_formats& formats, const field_spec& field, const scalar& value);
 
+/// Of exactly this text, in any field.
+std::uint64_t digest_of_text(std::string_view text) noexcept;
+
 /// Where an account is removed.
 enum class account_scope : std::uint8_t { everywhere, own_aggregates };
 /// nullopt: it is no signed-in customer.

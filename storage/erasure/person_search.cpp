@@ -17,11 +17,13 @@ void add_digest(std::set<std::uint64_t>& to, std::optional<std::uint64_t> digest
 }  // namespace
 
 person_search::person_search(const system_declaration& system, const erasure& asked)
-    : system_(system), identifies_(asked.phase() == erasure_phase::identifying), sought_(asked.named), wanted_(asked.wanted) {
+    : system_(system), identifies_(asked.phase() <= erasure_phase::identifying), sought_(asked.named), wanted_(asked.wanted) {
   if (!identifies_) sought_.insert(asked.related.begin(), asked.related.end());
 }
 
 void person_search::add_to(erasure& e) const {
+  if (e.phase() == erasure_phase::resolving)
+    for (const auto& a : named_origins_) e.wanted.insert({system_.contexts[a.first].id, a.second});
   e.aggregates.insert(dead_letters_.begin(), dead_letters_.end());
   for (const auto& [a, at] : found_) e.aggregates.insert({system_.contexts[a.first].id, a.second, at.ms});
   e.related.insert(related_.begin(), related_.end());
@@ -47,7 +49,8 @@ void person_search::take(const journal_record& r) {
   }
   const bool is_companion = creates_companion(r, system_);
   if (is_companion && is_wanted(r.subject, r.at)) learn(found_, aggregate_of(origin), r.at);
-  if (identifies_ && (is_creation || is_companion) && is_wanted(r.subject, {})) learn(leading_, aggregate_of(origin));
+  if (is_companion && is_wanted(r.subject, {})) named_origins_.insert(aggregate_of(origin));
+  if (identifies_ && is_creation && is_wanted(r.subject, {})) learn(leading_, aggregate_of(origin));
   for (const auto* const a : {&origin, &r.subject}) {
     if (a->id != 0 && is_wanted(*a, r.at)) learn(found_, aggregate_of(*a), r.at);
     if (const auto known = found_.find(aggregate_of(*a)); known != found_.end()) known->second = std::min(known->second, r.at);

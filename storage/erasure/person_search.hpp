@@ -34,7 +34,8 @@ class person_search final : public journal_scan {
   const std::set<dated_aggregate> wanted_;
   std::set<aggregate_number> naming_;  // they may repeat the text in other people's conversations
   std::set<aggregate_number> leading_;
-  std::uint64_t last_ = 0;  // of the records that it searches
+  std::set<aggregate_number> named_origins_;  // they may live in other shards
+  std::uint64_t last_ = 0;                    // of the records that it searches
   std::map<aggregate_number, timestamp> found_;
   std::set<dated_aggregate> dead_letters_;  // without an aggregate
 };

@@ -57,7 +57,10 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
       secret_(of.secret),
       shards_(shards_per_microservice(system, static_cast<shard_id>(of.shards.size()))),
       accounts_(of.accounts),
-      dated_(of.aggregates) {
+      texts_(of.texts),
+      keys_(of.phase() < erasure_phase::rechecking ? of.keys : std::set<std::uint64_t>()),  // later, the person may have returned
+      dated_(of.aggregates),
+      mandatory_(of.mandatory) {
   for (const auto& c : system.contexts)
     for (const auto& a : dated_)
       if (a.context == c.id && a.id != 0) own_.emplace(c.index, a.id);
@@ -68,7 +71,7 @@ personal_data::personal_data(const system_declaration& system, const erasure& of
 void personal_data::take(const journal_record& r) {
   collect(r);
   if (!is_first_pass()) follow(r);
-  if (!r.events.empty() && is_reached(r.subject)) keys_.emplace(aggregate_of(r.subject), r.subject.key);
+  if (!r.events.empty() && is_reached(r.subject)) keys_here_.emplace(aggregate_of(r.subject), r.subject.key);
   bool matters = is_affected(r) || is_theirs(r.principal, false);
   for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m) || is_theirs(m.principal, false); });
   if (matters) records_.insert(r.sequence);
@@ -82,9 +85,10 @@ void personal_data::collect(const journal_record& r) {
   }
   for (const auto& m : r.messages)
     if (is_for_dependent(m, system_) && is_own(m.from)) learn(own_, aggregate_of(m.to));
-  if (shards_ > 1) collect_from_partner(r);
+  recognize_texts(r);
   if (is_own(r)) {
-    if (!r.events.empty()) recorded_here_.insert(aggregate_of(subject));
+    if (r.previous == 0 && !r.events.empty())
+      dated_.insert({system_.contexts[subject.context].id, subject.id, r.at.ms});  // such as a child
     reach(subject);
     if (!subject.key.empty()) learn(own_keys_, subject.context, subject.key);
     for_each_decided(r, [this](const value& v) { collect(v); });
@@ -94,33 +98,24 @@ void personal_data::collect(const journal_record& r) {
   });
 }
 
-// The journal does not keep an ask, and its asker's records may be in another shard. A text that such an ask has first brought to its
-// partner is the person's. One that the partner had before belongs to somebody else, which only a further pass can show.
-void personal_data::collect_from_partner(const journal_record& r) {
-  const bool is_asked_by_own = r.is_asked() && is_own(r.correlation) && !recorded_here_.contains(aggregate_of(r.correlation));
-  if (!is_asked_by_own && asked_values_.empty()) return;
-  const auto look = [&](const field_spec& f, std::string_view text) {
-    const std::pair place(aggregate_of(r.subject), std::string(text));
-    const auto known = asked_values_.find(place);
-    if (known == asked_values_.end()) {
-      if (is_asked_by_own) learn(asked_values_, place, r.sequence);
-    } else if (r.sequence < known->second) {
-      known->second = is_asked_by_own ? r.sequence : 0;
-    } else if (r.sequence == known->second && is_asked_by_own && !is_first_pass()) {
-      collect(f, text);
-    }
+// Those that other shards have collected.
+void personal_data::recognize_texts(const journal_record& r) {
+  if (texts_.empty()) return;
+  const auto look = [&](const field_spec&, std::string_view text) {
+    const auto digest = digest_of_text(text);
+    if (texts_.contains(digest)) learn(values_, text);
+    if (keys_.contains(digest)) learn(key_values_, text);
   };
   for_each_decided(r, [&](const value& v) { for_each_personal_text(v, look); });
+  for_each_message(r, [&](const stored_message& m) { for_each_personal_text(m.payload, look); });
 }
 
 void personal_data::collect(const value& v) {
-  for_each_personal_text(v, [&](const field_spec& f, std::string_view text) { collect(f, text); });
-}
-
-void personal_data::collect(const field_spec& f, std::string_view text) {
-  learn(values_, text);
-  if (f.identifying) identifying_values_.emplace(text);
-  if (!f.nullable && f.min_length > 0) mandatory_values_.emplace(text);
+  for_each_personal_text(v, [&](const field_spec& f, std::string_view text) {
+    learn(values_, text);
+    if (f.identifying) identifying_values_.emplace(text);
+    if (!f.nullable && f.min_length > 0) mandatory_.insert(digest_of_text(text));
+  });
 }
 
 void personal_data::follow(const journal_record& r) {
@@ -176,7 +171,7 @@ bool personal_data::is_only_theirs(const address& a) const {
 
 std::set<aggregate_number> personal_data::only_theirs() const {
   std::set<aggregate_number> all;
-  for (const auto& [a, key] : keys_)
+  for (const auto& [a, key] : keys_here_)
     if (is_only_theirs({a.first, a.second, key})) all.insert(a);
   return all;
 }
@@ -185,6 +180,14 @@ personal_data::text_set personal_data::names() const {
   auto all = key_values_;
   all.insert(identifying_values_.begin(), identifying_values_.end());
   return all;
+}
+
+void personal_data::add_to(erasure& e) const {
+  e.aggregates.insert(dated_.begin(), dated_.end());
+  for (const auto& text : values_) e.texts.insert(digest_of_text(text));
+  for (const auto& text : key_values_) e.keys.insert(digest_of_text(text));
+  e.mandatory.insert(mandatory_.begin(), mandatory_.end());
+  e.mandatory.insert(e.keys.begin(), e.keys.end());
 }
 
 bool personal_data::is_reached(const address& a) const {
@@ -281,7 +284,7 @@ void personal_data::replace_components(std::string& key, const text_set& texts) 
 }
 
 replacement personal_data::replacement_of(const field_spec& f, std::string_view text) const {
-  if (key_values_.contains(text) || mandatory_values_.contains(text)) return {pseudonym_of(text)};
+  if (key_values_.contains(text) || mandatory_.contains(digest_of_text(text))) return {pseudonym_of(text)};
   return f.nullable ? replacement{} : replacement{std::string()};
 }
 

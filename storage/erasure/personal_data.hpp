@@ -2,7 +2,7 @@
 //
 // An *own* aggregate is one that the search has found, or that such an aggregate has created under the same number. All of its personal
 // fields are the person's. Any other aggregate that received one of those values is *reached*. It may serve many people, so it loses only
-// those values. A value that is part of an aggregate's key is replaced in the whole shard, because later commands must find that aggregate.
+// those values. A value that is part of an aggregate's key is replaced in all shards, because later commands must find that aggregate.
 #pragma once
 
 #include <map>
@@ -36,7 +36,6 @@ class personal_data final : public journal_scan {
   const std::set<std::uint64_t>& records() const noexcept { return records_; }
   /// Includes the own ones.
   const std::set<aggregate_number>& reached() const noexcept { return reached_; }
-  const std::set<dated_aggregate>& own_aggregates() const noexcept { return dated_; }
   bool is_own(const journal_record& r) const;
   /// Whether the aggregate is own, or has one of the person's values in its key.
   bool is_only_theirs(const address& a) const;
@@ -44,6 +43,9 @@ class personal_data final : public journal_scan {
   std::set<aggregate_number> only_theirs() const;
   /// The person's texts that identify, or are part of a key.
   text_set names() const;
+
+  /// Tells the other shards which aggregates and texts are the person's.
+  void add_to(erasure& e) const;
 
   void redact(journal_record& r) const;
   /// Redacts what comes from a reached aggregate. Returns whether it has changed.
@@ -58,9 +60,8 @@ class personal_data final : public journal_scan {
  private:
   void take(const journal_record& r) override;
   void collect(const journal_record& r);
-  void collect_from_partner(const journal_record& r);
+  void recognize_texts(const journal_record& r);
   void collect(const value& v);
-  void collect(const field_spec& f, std::string_view text);
   void follow(const journal_record& r);
   bool follow(const value& v, const address& holder, bool is_caused);
   void reach(const address& a);
@@ -83,16 +84,15 @@ class personal_data final : public journal_scan {
 
   const system_declaration& system_;
   const std::string secret_;
-  const shard_id shards_;
-  const std::set<std::uint64_t> accounts_;
+  const shard_id shards_;                                  // of each microservice
+  const std::set<std::uint64_t> accounts_, texts_, keys_;  // as in the erasure
   std::set<dated_aggregate> dated_;
   std::set<aggregate_number> own_, reached_;
   std::set<std::pair<std::uint16_t, std::string>> own_keys_, reached_keys_;
-  text_set values_, mandatory_values_, identifying_values_, key_values_;
+  text_set values_, identifying_values_, key_values_;
+  std::set<std::uint64_t> mandatory_;                               // digests
   std::set<std::pair<aggregate_number, std::string>> independent_;  // equal values that an aggregate has from a request of its own
-  std::set<aggregate_number> recorded_here_;                        // the own ones that live in this shard
-  std::map<std::pair<aggregate_number, std::string>, std::uint64_t> asked_values_;  // the record that first has it; 0: it is another's
-  std::map<aggregate_number, std::string> keys_;                                    // of the reached ones that live in this shard
+  std::map<aggregate_number, std::string> keys_here_;               // of the reached ones that live in this shard
   std::set<std::uint64_t> records_;
 };
 

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
 #include <sstream>
 #include <utility>
 
 #include "core/base/process/step.hpp"
+#include "core/base/text/text.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
@@ -250,16 +254,37 @@ std::vector<stored_message> timers_to_cancel(const snapshot& now, const system_d
   return all;
 }
 
+namespace {
+
+using notification_ids = std::set<std::pair<std::string, message_id>>;  // with their histories
+
+// A notification from another microservice, or from before a restore, keeps the id of a record that this journal does not have.
+notification_ids forgotten_with_foreign_ids(const snapshot& now, const type_catalog& types) {
+  notification_ids all;
+  journal_follower(types).for_each(now, [&](const record_ptr& r) {
+    for (const auto& m : r->messages)
+      if (m.first_history != 0 && has_forgotten_recipient(m)) all.emplace(to_hex(number_key(m.first_history)), m.external_id());
+  });
+  return all;
+}
+
+}  // namespace
+
 std::function<bool(std::string_view)> forgotten_notifications(const store& s, const system_declaration& system) {
-  return [&s, prefix = system.name + '-', types = system.catalog(), histories = history_list(s)](std::string_view id) {
+  return [&s, prefix = system.name + '-', types = system.catalog(), histories = history_list(s),
+          foreign = std::optional<notification_ids>()](std::string_view id) mutable {
     if (!id.starts_with(prefix)) return false;
     std::istringstream in{std::string(id.substr(prefix.size()))};
     std::string history;
     message_id of;
     char dash = 0;
     const auto now = s.read();
-    if (!(std::getline(in, history, '-') >> of.sequence >> dash >> of.index) || of.sequence >= next_sequence(*now)) return false;
-    const auto r = history == histories.of(of.sequence) ? read_record(*now, of.sequence, types) : nullptr;
+    if (!(std::getline(in, history, '-') >> of.sequence >> dash >> of.index)) return false;
+    if (history != histories.of(of.sequence)) {
+      if (!foreign) foreign = forgotten_with_foreign_ids(*now, types);
+      return foreign->contains({history, of});
+    }
+    const auto r = of.sequence < next_sequence(*now) ? read_record(*now, of.sequence, types) : nullptr;
     return r && of.index - 1 < r->messages.size() && has_forgotten_recipient(r->messages[of.index - 1]);
   };
 }

@@ -43,20 +43,25 @@ bool redact_offline(store& s, const system_declaration& system, erasure& e) {
   auto plan = plan_redaction(*s.read(), system, data);
   if (std::ranges::any_of(plan.pending, &redaction::pending_entry::is_renamed)) return false;
   if (!plan.changes.changes.empty()) journal_writer(s, system).write({&plan.changes, 1});
-  e.aggregates = data.own_aggregates();
+  data.add_to(e);
   return true;
+}
+
+// Returns false if only a node can do it.
+bool work_offline(store& s, const system_declaration& system, erasure& e) {
+  const auto find_with = [&](auto scan) {
+    scan_to_end(scan, s, system.catalog());
+    scan.add_to(e);
+    return true;
+  };
+  if (e.phase() <= erasure_phase::searching) return find_with(person_search(system, e));
+  return e.phase() <= erasure_phase::following ? find_with(personal_data(system, e)) : redact_offline(s, system, e);
 }
 
 bool erase_offline(std::span<store* const> shards, const system_declaration& system, erasure& e) {
   while (e.phase() < erasure_phase::purging)
     for (shard_id s = 0; s < shards.size(); ++s) {
-      if (e.phase() <= erasure_phase::searching) {
-        person_search search(system, e);
-        if (e.phase() == erasure_phase::identifying || !e.related.empty()) scan_to_end(search, *shards[s], system.catalog());
-        search.add_to(e);
-      } else if (!e.aggregates.empty() && !redact_offline(*shards[s], system, e)) {
-        return false;
-      }
+      if (e.has_work() && !work_offline(*shards[s], system, e)) return false;
       e.finish_phase(s);
     }
   // Only a node can build such a view again.
@@ -85,7 +90,7 @@ erasures_by_id erasures_to_restore(std::span<const store* const> backup, const s
   add_erasure_list(all, list);
   for (auto& [id, e] : all) {
     const bool is_redacted = redacted_shards[id] == backup.size();
-    e.shards.assign(shards, {is_redacted ? erasure_phase::complete : erasure_phase::identifying});
+    e.shards.assign(shards, {is_redacted ? erasure_phase::complete : erasure_phase::resolving});
     if (is_redacted) continue;
     e.wanted.merge(std::exchange(e.aggregates, {}));
     if (e.secret.empty()) e.secret = secret + id;

@@ -7,6 +7,7 @@
 #include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
+#include "tests/actors/stepped_shards.hpp"
 
 namespace crema::calls_test {
 
@@ -330,6 +331,14 @@ TEST_CASE("calls: concurrency and queue length are limited") {
   for (int i = 0; i < 4; ++i) CHECK_FALSE(n.book("urgent").refused);
   CHECK(n.book("urgent").refused);
   CHECK(n.carrier->requests.size() == 2);
+}
+
+TEST_CASE("calls: as microservices, each shard has an equal part of the rate limit") {
+  const auto carrier = std::make_shared<scripted_carrier>();
+  testing::stepped_shards n(shipping(), shipping_settings([](auto& s) { s.service.rate_per_second = 10; }), {1, true}, carrier);
+  for (int i = 0; i < 30; ++i) n.shard_of("parcel").ask("parcel", {}, compose<send_parcel>(label{"a"}));
+  n.wait(std::chrono::seconds(n.size()), 10ms);
+  CHECK(carrier->requests.size() == 11);  // one at once
 }
 
 TEST_CASE("calls: the rate limit and Retry-After are respected") {

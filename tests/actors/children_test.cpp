@@ -30,6 +30,23 @@ TEST_CASE("children: given a crash at any step, then each event has exactly one 
   }
 }
 
+TEST_CASE("children: in every layout, they are created, get messages, and keep their numbers across a crash") {
+  testing::stepped_shards all(declaration(), {}, GENERATE(testing::layouts()));
+  std::vector<std::uint64_t> members;
+  for (const auto* const who : {"Ann", "Bob", "Cy"})
+    members.push_back(all.shard_of("member", placement_hash(who)).ask("member", {}, join{who, 1}).resource.id);
+  for (const std::size_t expected : {3U, 6U}) {
+    for (const auto id : members) REQUIRE_FALSE(all.owning_shard("member", id).ask("member", id, check_in{}).refused);
+    all.wait(1s);
+    CHECK(all.rows<visit>("visit").size() == expected);
+    all.crash();
+    all.run_until_idle();
+  }
+  for (const auto& [id, v] : all.rows<visit>("visit"))
+    CHECK_FALSE(all.owning_shard("visit", id).ask("visit", id, add_guest{"Dee"}).refused);
+  all.check_at_rest();
+}
+
 TEST_CASE("children: given restores into other numbers of shards, then old, pending and new ones are beside their parents") {
   testing::stepped_shards all(declaration(), {}, 1);
   for (const auto* const who : {"Ann", "Bob", "Cy", "Dee", "Eve"}) all[0].ask("member", {}, join{who, 1});

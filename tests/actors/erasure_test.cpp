@@ -92,9 +92,9 @@ system_declaration declare() {
 }
 
 struct salon : stepped_shards {
-  explicit salon(shard_id shards) : stepped_shards(declare(), {}, shards) {}
+  explicit salon(layout in) : stepped_shards(declare(), {}, in) {}
 
-  stepped_node& first() { return (*this)[0]; }
+  stepped_node& first() { return shard_of("visit"); }
   command_request arrival(const std::string& email, const std::string& note, const std::string& account = {}) {
     command_request r;
     r.command = value::of(compose<arrive>(visitor{email}, wish{note}, age{42}));
@@ -152,7 +152,7 @@ struct salon : stepped_shards {
 };
 
 TEST_CASE("erasure: a person leaves records, rows, keys, views, timers and dead letters, and no actor brings her back") {
-  salon n(GENERATE(1U, 2U));
+  salon n(GENERATE(layouts()));
   const auto hers = n.enter("ingeborg@x", "nut allergy");
   n.enter("Ingeborg@x", "milk allergy");
   n.enter("ingeborg@x", "poison");
@@ -168,7 +168,7 @@ TEST_CASE("erasure: a person leaves records, rows, keys, views, timers and dead 
   n.wait(2h, 1h);
   n.check_at_rest();
   n.check_forgotten();
-  CHECK(n.first().sink->tries.empty());
+  CHECK(n.shard_of("desk").sink->tries.empty());
   CHECK(n.rows<card>("card").size() == 2);  // the pseudonyms find them
   n.enter("ingeborg@x", "back again");
   CHECK(n.rows<card>("card").size() == 3);
@@ -189,10 +189,11 @@ TEST_CASE("erasure: a command that arrives while her keyed aggregate is still lo
   n.finish();
   REQUIRE(sent->ok());
   CHECK(sent->answer->resource.id != 1);
+  CHECK(n.rows<card>("card").at(sent->answer->resource.id).email == "ingeborg@x");
 }
 
 TEST_CASE("erasure: other people keep their values, also equal and similar ones") {
-  salon n(GENERATE(1U, 2U));
+  salon n(GENERATE(layouts()));
   const auto other = n.enter("not-ingeborg@x", "no sugar");
   const auto quoting = n.enter("ottilie@x", "ingeborg@X");
   n.enter("waldemar@x", "hot");
@@ -250,7 +251,7 @@ TEST_CASE("erasure: it ends notifications that are retried, and waits visibly fo
 }
 
 TEST_CASE("erasure: it follows a person by her account and her identifying values, and leaves who acted on her visit") {
-  salon n(GENERATE(1U, 2U));
+  salon n(GENERATE(layouts()));
   const auto hers = n.enter("ingeborg@x", "nut allergy");
   n.enter("ingeborg@x", "milk allergy", "ingeborg's second account");
   n.enter("ingeborg@work", "egg allergy", "ingeborg@x");
@@ -282,7 +283,7 @@ TEST_CASE("erasure: a text that identifies nobody leads to no other visit") {
 }
 
 TEST_CASE("erasure: a dry run names the person's resources, and neither it nor an erasure without a match changes anything") {
-  salon n(GENERATE(1U, 2U));
+  salon n(GENERATE(layouts()));
   const auto hers = n.enter("ingeborg@x", "nut allergy");
   n.enter("waldemar@x", "hot");
   const bool is_dry_run = GENERATE(true, false);

@@ -114,6 +114,19 @@ TEST_CASE("fan-out: given parties that want the same seat, in any order of the a
   }
 }
 
+TEST_CASE("fan-out: given several rejections, in any order of the actors, then the caller gets that of the first ask") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    stepped_node n(theatre(), few_partitions());
+    n.run_until_idle();
+    REQUIRE_FALSE(n.ask("party", {}, party_at({2, 3})).refused);
+    const auto sent = n.send("party", {}, party_at({1, 3, 2}));
+    rng random(seed);
+    settle_in_any_order(n, random);
+    CHECK(sent->answer.value().refused.value().detail == "Seat 3 is taken.");
+    CHECK(taken_seats(n) == numbers{2, 3});
+  }
+}
+
 TEST_CASE("fan-out: given one refusal while another ask is open, when the caller asks for that other seat at once, then it is free") {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     INFO("seed " << seed);

@@ -1,15 +1,17 @@
 #include "tests/actors/stepped_shards.hpp"
 
 #include "actors/supervision/services.hpp"
+#include "core/declaration/microservices.hpp"
 #include "tests/support/forget_offline.hpp"
 
 namespace crema::testing {
 
-stepped_shards::stepped_shards(system_declaration system, actors::runtime_settings settings, shard_id shards,
+stepped_shards::stepped_shards(system_declaration system, actors::runtime_settings settings, layout in,
                                std::shared_ptr<service_transport> transport)
     : system_(std::move(system)), settings_(std::move(settings)), transport_(std::move(transport)) {
   settings_.partitions = 2;
-  start(empty_stores(shards), {});
+  if (in.is_split) split_into_microservices(system_, {});
+  start(empty_stores(total_shards(system_, in.shards)), {});
   run_until_idle();
 }
 
@@ -84,6 +86,10 @@ void stepped_shards::check_at_rest() {
   CHECK(rows_in(storage::table::outbox) + rows_in(storage::table::timers) == 0);
   for (auto& n : nodes_)
     for (const auto& c : n->shared().contexts) CHECK(c.all_waiting() == 0);
+}
+
+stepped_node& stepped_shards::shard_of(std::string_view context, std::uint64_t home) {
+  return *nodes_[system_.context_named(context).microservice.shards(size()).of(home)];
 }
 
 stepped_node& stepped_shards::owning_shard(std::string_view context, std::uint64_t id) {

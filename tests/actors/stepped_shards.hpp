@@ -12,9 +12,17 @@
 
 namespace crema::testing {
 
+struct layout {
+  layout(shard_id count, bool splits = false) : shards(count), is_split(splits) {}  // NOLINT(google-explicit-constructor)
+  shard_id shards;                                                                  ///< of each microservice
+  bool is_split;                                                                    ///< each context is a microservice
+};
+/// For GENERATE: one process, several shards, and microservices.
+inline auto layouts() { return Catch::Generators::values<layout>({{1}, {2}, {1, true}, {2, true}}); }
+
 class stepped_shards {
  public:
-  stepped_shards(system_declaration system, actors::runtime_settings settings, shard_id shards,
+  stepped_shards(system_declaration system, actors::runtime_settings settings, layout in,
                  std::shared_ptr<service_transport> transport = nullptr);
 
   /// Optional. Returning true removes the batch from the transport.
@@ -39,6 +47,8 @@ class stepped_shards {
   void verify();
   std::uint64_t rows_in(storage::table t);
   void check_at_rest();
+  /// The shard of a context that has this home (crema/placement.hpp).
+  stepped_node& shard_of(std::string_view context, std::uint64_t home = 0);
   stepped_node& owning_shard(std::string_view context, std::uint64_t id);
   /// The rows of all shards, by number.
   template <record Row>
@@ -59,7 +69,7 @@ class stepped_shards {
 
   void start(stores data, timestamp time);
 
-  const system_declaration system_;
+  system_declaration system_;
   actors::runtime_settings settings_;
   const std::shared_ptr<service_transport> transport_;
   stores stores_;

@@ -55,13 +55,13 @@ actors::runtime_settings small_pages() {
 
 // Boxes of the sizes 12 down to 1; each fourth is blue.
 struct stock : stepped_shards {
-  explicit stock(shard_id shards, system_declaration system = warehouse()) : stepped_shards(std::move(system), small_pages(), shards) {
+  explicit stock(layout in, system_declaration system = warehouse()) : stepped_shards(std::move(system), small_pages(), in) {
     for (shard_id size = 12; size > 0; --size)
-      REQUIRE_FALSE((*this)[size % shards].ask("box", {}, compose<make_box>(shelf{size % 4 == 0 ? "blue" : "red", size})).refused);
+      REQUIRE_FALSE(shard_of("box", size).ask("box", {}, compose<make_box>(shelf{size % 4 == 0 ? "blue" : "red", size})).refused);
   }
   // Runs only until the sweep's start is durable.
   void begin(std::int64_t size = 0) {
-    const auto sent = (*this)[0].send("inventory", {}, compose<begin_inventory>(shelf{"any", size}));
+    const auto sent = shard_of("inventory").send("inventory", {}, compose<begin_inventory>(shelf{"any", size}));
     while (!sent->done()) REQUIRE(step());
   }
   // How many commands each box received, by size.
@@ -75,7 +75,7 @@ struct stock : stepped_shards {
 };
 
 TEST_CASE("sweeps: each aggregate that the finder returns gets the command once, in every shard") {
-  stock n(GENERATE(1U, 3U));
+  stock n(GENERATE(layouts()));
   n.begin();
   CHECK(n.told() == "111011101110");
   n.begin();
