@@ -11,6 +11,7 @@ local_shards::local_shards(system_declaration system, actors::runtime_settings s
     settings.place = {shard, count};
     auto& n = nodes_.emplace_back(shared, settings, nullptr);
     if (count > 1) n.send_to_shard = std::bind_front(&local_shards::send, this);
+    n.is_shard_down = [this](shard_id other) { return down_.contains(other); };
     ++settings.seed;  // it decides the history id, which must differ between shards
   }
 }
@@ -20,12 +21,23 @@ void local_shards::start(const std::vector<std::shared_ptr<storage::store>>& sto
   for (shard_id shard = 0; shard < count(); ++shard) nodes_[shard].replace_store(stores[shard]);
   if (count() == 1) return nodes_.front().start();
   shard_map_.emplace([this](shard_id shard) -> const storage::store& { return *nodes_[shard].disk(); }, count(), system());
-  std::vector<shard_facade*> facades;
   for (auto& n : nodes_) {
     n.shard_map = &*shard_map_;
     n.start();
-    facades.push_back(&n.node());
   }
+  make_router(seed);
+}
+
+void local_shards::end_outage() {
+  router_.reset();
+  for (auto shard = down_.first; shard < down_.end(); ++shard) nodes_[shard].crash();
+  down_ = {0, 0};
+  make_router(static_cast<std::uint64_t>(clock().steady_ms()));
+}
+
+void local_shards::make_router(std::uint64_t seed) {
+  std::vector<shard_facade*> facades;
+  for (auto& n : nodes_) facades.push_back(&n.node());
   router_.emplace(cluster::shard_router::parts{facades, sort_rows_max_, seed, &*shard_map_});
 }
 
@@ -47,6 +59,7 @@ std::vector<virtual_node*> local_shards::all() {
 }
 
 void local_shards::send(const actors::message_batch& b) {
+  if (down_.contains(b.from) || down_.contains(b.to)) return;
   under_way_.emplace_back([this, b] {
     nodes_[b.to].node().receive_batch(
         b, [this](const actors::batch_receipt& r) { under_way_.emplace_back([this, r] { nodes_[r.from].node().receive_receipt(r); }); });
@@ -58,11 +71,11 @@ void local_shards::carry() {
 }
 
 void local_shards::run_until_idle() {
-  for (auto& n : nodes_) n.run_until_idle();
-  while (has_messages_under_way()) {
-    carry();
-    for (auto& n : nodes_) n.run_until_idle();
-  }
+  const auto run_each = [this] {
+    for (shard_id shard = 0; shard < count(); ++shard)
+      if (!down_.contains(shard)) nodes_[shard].run_until_idle();
+  };
+  for (run_each(); has_messages_under_way(); run_each()) carry();
 }
 
 void local_shards::pass_time(std::chrono::milliseconds d) {

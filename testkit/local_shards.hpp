@@ -26,6 +26,10 @@ class local_shards {
   void load_shard_map();
   /// Uncommitted steps are lost, and so are the messages under way.
   void stop();
+  /// These shards are down, as the others know, until end_outage(). Requests must not go to them.
+  void begin_outage(shard_range shards) { down_ = shards; }
+  /// They start again. The facade is a new one.
+  void end_outage();
 
   shard_id count() const noexcept { return static_cast<shard_id>(nodes_.size()); }
   virtual_node& operator[](std::size_t shard) { return nodes_[shard]; }
@@ -48,8 +52,10 @@ class local_shards {
 
  private:
   void send(const actors::message_batch& b);
+  void make_router(std::uint64_t seed);
 
   const std::uint64_t sort_rows_max_;
+  shard_range down_{0, 0};
   std::vector<std::function<void()>> under_way_;
   std::optional<storage::shard_map> shard_map_;
   std::deque<virtual_node> nodes_;

@@ -16,6 +16,7 @@
 #include "testkit/replay.hpp"
 #include "testkit/seeds.hpp"
 #include "testkit/sim/data_at_end.hpp"
+#include "testkit/sim/layout_comparison.hpp"
 #include "testkit/sim/operation_generator.hpp"
 #include "testkit/sim/shrink.hpp"
 #include "testkit/sim/simulation.hpp"
@@ -35,6 +36,7 @@ struct simulation_options {
   std::function<system_declaration()> declare;
   std::uint64_t seeds = 50;
   std::size_t nodes = 1;
+  bool splits = false;
   std::string replay, currency;
   std::map<std::string, std::vector<setting_value>> settings;
   sim::chosen_values values;
@@ -198,7 +200,17 @@ class generated_campaign {
     sim::run_plan plan{r.seed, r.faults, {}, sim::place_of_seed(r.seed, r.nodes) == sim::place::on_files, r.nodes};
     plan.shards = shards_of_seed(r.seed);
     plan.show = std::move(show);
-    return sim::run(workload_for(r), plan);
+    plan.splits = options_.splits;
+    auto compared = compare(r);
+    if (compared.found.none()) return sim::run(workload_for(r), plan);
+    sim::run_result result;
+    result.found = std::move(compared.found);
+    result.requests = compared.operations;
+    return result;
+  }
+
+  sim::layout_comparison compare(const sim::replay& r) const {
+    return options_.splits ? sim::compare_layouts(workload_for(r), r.seed) : sim::layout_comparison();
   }
 
   sim::run_result run_and_count(const sim::replay& r) {
@@ -211,6 +223,7 @@ class generated_campaign {
     ++report_.runs;
     ++report_.runs_by_shards[shards_of_seed(r.seed)];
     report_.nodes = r.nodes;
+    report_.is_split = options_.splits;
     for (const auto& [between, asks] : result.cross_shard_asks) report_.cross_shard_asks[between] += asks;
     for (const auto& [ask, times] : result.conflicts) report_.conflicts[ask] += times;
     report_.faults += result.fired_faults.size();
@@ -266,6 +279,7 @@ class generated_campaign {
                                    to_string(e) + (record.is_asked() ? " (asked)" : ""));
     };
     report_.violations = run(r, show).found.all();
+    if (auto compared = compare(r); !compared.found.none()) report_.requests = std::move(compared.steps);
   }
 
   const simulation_options& options_;
@@ -288,16 +302,17 @@ std::string summary_of(const simulation_report& report) {
   auto out = std::string("The simulation ") + (report.passed() ? "passed: " : "failed: ") + counted(report.runs, "run") + ", " +
              counted(report.faults, "fault") + ".\n";
   for (const auto& [shards, runs] : report.runs_by_shards)
-    out += "  " + counted(runs, "run") + " with " + counted(report.nodes, "node") + " and " + counted(shards, "shard") + "\n";
+    out += "  " + counted(runs, "run") + " with " + counted(report.nodes, "node") + " and " + counted(shards, "shard") +
+           (report.is_split ? " in each microservice, and compared with one process\n" : "\n");
   return out;
 }
 
 }  // namespace
 
 std::string to_string(const simulation_report& report) {
-  std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails, with " + counted(report.nodes, "node") + " and " +
-                                           counted(shards_of_seed(report.seed), "shard") + ".\n"
-                                     : summary_of(report);
+  const auto layout = report.is_split ? "as microservices"
+                                      : "with " + counted(report.nodes, "node") + " and " + counted(shards_of_seed(report.seed), "shard");
+  std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails, " + layout + ".\n" : summary_of(report);
   append_section(out, "Violations", report.violations);
   append_section(out, "Requests", report.requests);
   append_section(out, "Events", report.events);
@@ -335,6 +350,11 @@ simulation& simulation::seeds(std::uint64_t count) {
 simulation& simulation::nodes(std::size_t count) {
   check_node_count(count);
   plan_->nodes = count;
+  return *this;
+}
+
+simulation& simulation::microservices() {
+  plan_->splits = true;
   return *this;
 }
 

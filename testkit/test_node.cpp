@@ -9,6 +9,7 @@
 #include "actors/supervision/services.hpp"
 #include "app/client/node_client.hpp"
 #include "config/text_formats.hpp"
+#include "core/declaration/microservices.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/restore/restore.hpp"
@@ -214,7 +215,7 @@ std::optional<feed::event_feed> feed_;
 test_node::test_node(system_declaration system, const node_options& options) {
   if (options.shards < 1 || options.shards > test_shards_max)
     throw failure("A test node has 1 to " + std::to_string(test_shards_max) + " shards, not " + std::to_string(options.shards) + ".");
-  store_list data(options.shards);
+  store_list data(total_shards(system, options.shards));
   for (auto& shard : data) shard = storage::make_memory_store();
   const auto backed_up = options.backup.empty() ? std::nullopt : load_backup(options.backup, system, data);
   running_ = std::make_unique<running>(system, options, std::move(data));
@@ -306,7 +307,7 @@ void test_node::crash_and_restart() {
 }
 
 void test_node::restart_with(system_declaration system, const node_options& options, call_site where) {
-  if (options.start || !options.backup.empty() || (options.shards != 1 && options.shards != running_->count()))
+  if (options.start || !options.backup.empty() || (options.shards != 1 && total_shards(system, options.shards) != running_->count()))
     throw failure("a restart keeps the clock, the data and its shards; leave out start, backup and shards", where);
   auto next = std::make_unique<running>(system, options, running_->stores);
   for (shard_id shard = 0; shard < next->count(); ++shard) {

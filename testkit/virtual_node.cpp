@@ -34,6 +34,7 @@ void virtual_node::start() {
   if (confirm_leadership) parts.confirm_leadership = [confirm = confirm_leadership](const storage::waker&) { return confirm(), true; };
   parts.send_to_shard = send_to_shard;
   parts.shard_map = shard_map;
+  parts.is_shard_down = is_shard_down;
   parts.on_failure = [this](const std::string& why) { failed_with = why; };
   start_with(std::move(parts));
 }

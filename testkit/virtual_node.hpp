@@ -108,6 +108,7 @@ class virtual_node {
   std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, as does the next member
   std::shared_ptr<service_transport> transport;
   const storage::shard_map* shard_map = nullptr;
+  std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
   int killed = 0;                                          ///< how often a fault meant to kill the process
   telemetry::trace_settings trace_settings{16000, {}, 0};  ///< from the next start on
 

@@ -59,7 +59,7 @@ place place_of_seed(std::uint64_t seed, std::size_t nodes);
 /// So that chains, views and books cross shards.
 void remove_placements(system_declaration& system);
 
-/// The microservices of a run that `splits`.
+/// The microservices of a run that `splits`. A system with one context stays whole.
 void split_at_random(system_declaration& system, std::uint64_t seed);
 run_result run(const workload& s, const run_plan& plan);
 

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/testing/test_node.hpp>
+#include "core/declaration/microservices.hpp"
 #include "tests/testkit/depot.hpp"
 
 namespace crema::depot::system_client_test {
@@ -11,8 +12,14 @@ using namespace crema::testing;
 using namespace std::chrono_literals;
 using Catch::Contains;
 
+static system_declaration declare_split(bool is_split) {
+  auto system = declare();
+  if (is_split) split_into_microservices(system, {});
+  return system;
+}
+
 TEST_CASE("client: commands and reads give the state, by number and by key") {
-  test_node node(declare(), {.shards = GENERATE(shard_id{1}, shard_id{3})});
+  test_node node(declare_split(GENERATE(false, true)), {.shards = GENERATE(shard_id{1}, shard_id{3})});
   const auto client = node.client();
   const auto made = *client.send<stock>(goods("a", 5)).get();
   CHECK((made.row.left == 5 && made.version == 1 && !made.is_replayed));
@@ -116,7 +123,7 @@ TEST_CASE("subscriptions: the position advances only with an acknowledgement, an
 }
 
 TEST_CASE("subscriptions: an event that is dropped or throws comes again, and holds back only its partition") {
-  test_node node(declare(), {.shards = GENERATE(shard_id{1}, shard_id{3})});
+  test_node node(declare_split(GENERATE(false, true)), {.shards = GENERATE(shard_id{1}, shard_id{3})});
   const std::string failure = GENERATE("drops", "throws", "throws a number", "keeps and throws");
   std::vector<received_event<received>> kept;
   bool is_broken = true;

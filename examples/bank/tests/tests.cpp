@@ -20,12 +20,9 @@ void money_is_conserved(const system_data& end) {
   expect(missing == 0, "the accounts have what they were opened with");
 }
 
-void simulate(std::size_t nodes, std::uint64_t seeds) {
+void simulate(simulation& layout) {
   const std::initializer_list<std::string_view> names{R"("ann")", R"("bob")", R"("cat")", R"("bank")"};
-  simulation(declare)
-      .nodes(nodes)
-      .seeds(seeds)
-      .values("owner", names)
+  layout.values("owner", names)
       .values("payer", names)
       .values("payee", names)
       .values("balance", {"0", "100"})
@@ -38,7 +35,8 @@ int main(int argc, char** argv) {
   return run_tests(argc, argv,
                    {
                        {"rule: an account is not overdrawn", an_account_is_not_overdrawn},
-                       {"simulation: one node, with one shard or three", [] { simulate(1, 20); }},
-                       {"simulation: three nodes", [] { simulate(3, 3); }},
+                       {"simulation: one node, with one shard or three", [] { simulate(simulation(declare).seeds(20)); }},
+                       {"simulation: three nodes", [] { simulate(simulation(declare).nodes(3).seeds(3)); }},
+                       {"simulation: microservices", [] { simulate(simulation(declare).microservices().seeds(6)); }},
                    });
 }

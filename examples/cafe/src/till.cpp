@@ -99,7 +99,7 @@ void add_receipt(day_totals& s, const receipt& r) {
 // An order that is voided at once has not learned its number yet.
 std::int64_t known_pickup_number(const till& s, const issue_receipt& c) {
   const auto listed = std::ranges::find(s.unmade, c.order_id, &open_order::order_id);
-  return (listed != s.unmade.end() ? listed->pickup_number : c.pickup_number).value_or(0);
+  return (listed != s.unmade.end() && !c.is_adjustment ? listed->pickup_number : c.pickup_number).value_or(0);
 }
 
 }  // namespace

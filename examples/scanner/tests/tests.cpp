@@ -39,13 +39,15 @@ void an_order_for_an_unknown_product_is_declined() {
   node.verify();
 }
 
-void simulate() { simulation(declare).seeds(10).values("sku", {R"("A")", R"("B")", R"("C")"}).run(); }
+void simulate(simulation& layout) { layout.values("sku", {R"("A")", R"("B")", R"("C")"}).run(); }
 
 int main(int argc, char** argv) {
   return run_tests(argc, argv,
                    {
                        {"actors: a scan is booked once, and gets a label", a_scan_is_booked_once_and_gets_a_label},
                        {"node: an order for an unknown product is declined", an_order_for_an_unknown_product_is_declined},
-                       {"simulation: one node, with one shard or three", simulate},
+                       {"simulation: one node, with one shard or three", [] { simulate(simulation(declare).seeds(10)); }},
+                       {"simulation: three nodes", [] { simulate(simulation(declare).nodes(3).seeds(4)); }},
+                       {"simulation: microservices", [] { simulate(simulation(declare).microservices().seeds(6)); }},
                    });
 }

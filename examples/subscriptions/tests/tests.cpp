@@ -191,14 +191,8 @@ struct fake_gateway : fake_service {
   ledger bank;
 };
 
-void simulate() {
-  simulation(declare)
-      .seeds(10)
-      .currency("EUR")
-      .values("planId", {"1", "2", "3"})
-      .service<fake_gateway>("gateway")
-      .runs_timers_for(std::chrono::days(70))
-      .run();
+void simulate(simulation& layout) {
+  layout.currency("EUR").values("planId", {"1", "2", "3"}).service<fake_gateway>("gateway").runs_timers_for(std::chrono::days(70)).run();
 }
 
 int main(int argc, char** argv) {
@@ -210,6 +204,8 @@ int main(int argc, char** argv) {
                        {"node: customers see only their own invoices", customers_see_only_their_own_invoices},
                        {"node: a cancellation stops the retries", a_cancellation_stops_the_retries},
                        {"node: three years, with faults and a change of evolve", three_years},
-                       {"simulation: one node, with one shard or three", simulate},
+                       {"simulation: one node, with one shard or three", [] { simulate(simulation(declare).seeds(10)); }},
+                       {"simulation: three nodes", [] { simulate(simulation(declare).nodes(3).seeds(4)); }},
+                       {"simulation: microservices", [] { simulate(simulation(declare).microservices().seeds(6)); }},
                    });
 }

@@ -50,20 +50,15 @@ void no_seat_is_sold_twice(const system_data& end) {
       for (const auto& name : o.seats) expect(sold.emplace(o.show_id, name).second, "seat " + name + " is in one paid order");
 }
 
-void simulate(std::size_t nodes, std::uint64_t seeds) {
-  simulation(declare)
-      .nodes(nodes)
-      .seeds(seeds)
-      .values("showId", {"1", "2", "3"})
+void simulate(simulation& layout) {
+  layout.values("showId", {"1", "2", "3"})
       .values("seats", {R"(["A1"])", R"(["A1","A2"])", R"(["A3","A2"])", R"(["B1","B2","B3"])"})
       .invariant("no seat is sold twice", no_seat_is_sold_twice)
       .run();
 }
 
-void simulate_payments() {
-  simulation(declare)
-      .seeds(10)
-      .values("seats", {R"(["A1"])", R"(["B1","B2"])"})
+void simulate_payments(simulation& layout) {
+  layout.values("seats", {R"(["A1"])", R"(["B1","B2"])"})
       .may_never_accept<pay_order>()
       .services(crema::payments::fake_providers([](const system_data& end) {
         std::map<std::uint64_t, std::int64_t> prices;
@@ -81,8 +76,9 @@ int main(int argc, char** argv) {
                        {"rule: with a provider, only its payment counts", with_a_provider_only_its_payment_counts},
                        {"node: an order survives a crash", an_order_survives_a_crash},
                        {"node: seats are held for ten minutes", seats_are_held_for_ten_minutes},
-                       {"simulation: one node", [] { simulate(1, 20); }},
-                       {"simulation: three nodes", [] { simulate(3, 5); }},
-                       {"simulation: payments", simulate_payments},
+                       {"simulation: one node", [] { simulate(simulation(declare).seeds(20)); }},
+                       {"simulation: three nodes", [] { simulate(simulation(declare).nodes(3).seeds(5)); }},
+                       {"simulation: payments", [] { simulate_payments(simulation(declare).seeds(10)); }},
+                       {"simulation: microservices", [] { simulate_payments(simulation(declare).microservices().seeds(4)); }},
                    });
 }

@@ -2,6 +2,7 @@
 //
 //   simulation(tickets).invariant("no seat is sold twice", [](const system_data& end) { … }).run();
 //   simulation(tickets).nodes(3).seeds(10).run();
+//   simulation(tickets).microservices().run();
 //
 // One seed is one run: eight clients send HTTP requests while actors are killed, disks fail, clocks jump and peer connections are cut. Then
 // the faults end, all timers fire, and the run is checked: the runtime's guarantees, the system's books, and the invariants.
@@ -37,6 +38,7 @@ struct command_count {
 struct simulation_report {
   std::uint64_t runs = 0, faults = 0;
   std::size_t nodes = 1;
+  bool is_split = false;                             ///< see simulation::microservices()
   std::map<shard_id, std::uint64_t> runs_by_shards;  ///< by the number of shards
   /// By "asker -> partner": the asks that went to another shard. A placement that keeps both together would save each two commits.
   std::map<std::string, std::uint64_t> cross_shard_asks;
@@ -68,6 +70,9 @@ class simulation {
   simulation& seeds(std::uint64_t count);
   /// 1 (the default), 3 or 5. Every second seed has three shards, and the others one. Each node has a replica of each.
   simulation& nodes(std::size_t count);
+  /// Each seed splits the system into random microservices. Before its run with faults, it sends the same commands to that split and to one
+  /// process, with the same times and outages. Their responses, events and rows must agree, but for the numbers.
+  simulation& microservices();
   /// Runs only the run that a failure has printed. It is the same run as long as the declaration and Crema's version are the same.
   simulation& replay(std::string run);
 
