@@ -14,6 +14,17 @@ class certificate_expiries;
 
 namespace crema::cluster {
 
+/// What a value does to the access of clients, compared with the default. FROZEN
+enum class openness : std::uint8_t { restricted, by_default, opened };
+
+/// Something that decides an answer, and so is compared between nodes (transport/settings_comparison.hpp).
+struct shared_setting {
+  std::string name;                  ///< as cluster.allowOpen has it
+  std::string detail;                ///< which part of the setting, such as one grant; empty: all of it
+  std::string value, default_value;  ///< as an operator reads them; never a secret
+  openness access = openness::by_default;
+};
+
 struct transport_settings {
   std::string listen = "127.0.0.1:7000";  ///< a numeric address and a port; port 0: any that is free
   std::string advertise;                  ///< where other nodes reach this one, by name or number; empty: at `listen`
@@ -23,6 +34,8 @@ struct transport_settings {
   std::chrono::milliseconds silence_max{2000};               ///< a peer that is silent this long counts as down
   std::uint64_t file_bytes_per_s = 64U << 20U;               ///< of all files that are being sent, together
   std::shared_ptr<tls::certificate_expiries> expiries = {};  ///< of the process; may be null
+  std::vector<shared_setting> shared = {};                   ///< empty: nothing is compared
+  std::vector<std::string> allow_open = {};                  ///< the names in which this node may be more open than others
 };
 
 struct fitness_limits {

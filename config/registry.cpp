@@ -95,7 +95,17 @@ declaration http_url() { return text("an http:// or https:// URL", is_http_url);
 
 declaration authenticating(declaration d) {
   d.enables_authentication = true;
+  return compared(std::move(d));
+}
+
+declaration compared(declaration d, agreement how) {
+  d.among_nodes = how;
   return d;
+}
+
+declaration compared_without_sign_in(declaration d, agreement how) {
+  d.yields_to_sign_in = true;
+  return compared(std::move(d), how);
 }
 
 void registry::add(const std::string& name, declaration d, std::string_view meaning, setting by_default) {

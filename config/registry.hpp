@@ -30,6 +30,14 @@ enum class kind : std::uint8_t { boolean, integer, decimal, text, list, choice }
 /// The alternatives are in the order of `kind`. A choice is stored as a string.
 using setting = std::variant<bool, std::int64_t, double, std::string, std::vector<std::string>>;
 
+/// Whether the nodes of a cluster compare a setting. Any difference is reported.
+enum class agreement : std::uint8_t {
+  none,
+  same,
+  restricts,  ///< a node that has the default is more open than one that has not, and is refused
+  opens,      ///< the other way round
+};
+
 struct declaration {
   using predicate = std::function<bool(std::string_view)>;
   /// A standard environment variable for the same setting. `more` is appended to its value.
@@ -49,6 +57,8 @@ struct declaration {
   bool secret = false;                         ///< never printed; `<name>File` names a file that holds it
   bool constant = false;                       ///< no setting: see binder::constant
   bool enables_authentication = false;         ///< if it differs from its default
+  agreement among_nodes = agreement::none;     ///< of a secret or a file, only whether it is set
+  bool yields_to_sign_in = false;              ///< it restricts or opens only a node without authentication
   bool essential = false;                      ///< listed first: most deployments need it
   std::vector<standard_variable> also_from{};  ///< the first one that is set applies; the file overrides it
 
@@ -69,8 +79,12 @@ declaration text(std::string_view form = {}, declaration::predicate accepts = {}
 declaration list(std::string_view form = {}, declaration::predicate accepts = {});
 declaration secret();
 declaration http_url();
-/// Sets declaration::enables_authentication.
+/// Sets declaration::enables_authentication. Nodes compare it.
 declaration authenticating(declaration d);
+/// Sets declaration::among_nodes, for a setting that decides an answer.
+declaration compared(declaration d, agreement how = agreement::same);
+/// The same, and sets declaration::yields_to_sign_in.
+declaration compared_without_sign_in(declaration d, agreement how);
 declaration choice_of(std::vector<std::string> choices);
 
 /// Validates a combination of settings. An error message must start with the name of the setting to change.

@@ -6,6 +6,7 @@
 #include <map>
 
 #include <crema/text.hpp>
+#include "config/shared_settings.hpp"
 #include "config/text_formats.hpp"
 #include "core/base/calendar/cron_calendar.hpp"
 #include "core/base/text/program_name.hpp"
@@ -73,7 +74,7 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.restart_intensity, "runtime.restartIntensity", integer(0, 100000),
        "Maximum number of restarts that a supervisor allows within 10 seconds. A further failure escalates to the parent "
        "supervisor.");
-  bind(s.idempotency_ttl, "runtime.idempotencyHours", integer(1, 8760, "hours"),
+  bind(s.idempotency_ttl, "runtime.idempotencyHours", compared(integer(1, 8760, "hours")),
        "Retention time of an Idempotency-Key and its first response.");
   bind(s.clock_settle, "runtime.clockSettleMs", integer(0, hour_ms, "ms"),
        "Time for which the system clock must be stable after a jump before the node adopts the new time.");
@@ -117,7 +118,7 @@ void bind_log(const binder& bind, telemetry::log_settings& s) {
 }
 
 void bind_faults(const binder& bind, node_settings& s) {
-  bind(s.runtime.faults_enabled, "faults.enabled", boolean(),
+  bind(s.runtime.faults_enabled, "faults.enabled", compared(boolean(), agreement::opens),
        with_program_name(
            "Enables fault injection (/actuator/faults, crema fault, /makeZombie). Use it only for drills. Requires http.managementToken "
            "unless http.listen is a loopback address."));
@@ -140,13 +141,13 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.key_file, "http.keyFile", text(), "PEM file with the private key for http.certificateFile.");
   bind(s.ocsp_file, "http.ocspFile", text(),
        "DER file with the OCSP response for http.certificateFile. Enables OCSP stapling. Reloaded on SIGHUP.");
-  bind(s.client_authority_file, "http.clientAuthorityFile", text(),
+  bind(s.client_authority_file, "http.clientAuthorityFile", compared(text(), agreement::restricts),
        "PEM file with a CA certificate. If set, every client must present a certificate issued by this CA (mutual TLS).");
   bind(s.hsts_s, "http.hstsSeconds", integer(0, 63072000, "s"),
        "The max-age of the Strict-Transport-Security header, which is sent over HTTPS, except to localhost. 0 omits the header.");
   bind(s.connections_max, "http.connectionsMax", integer(1, 1000000),
        "Maximum number of open connections. Further connections are closed immediately.");
-  bind(s.body_bytes_max, "http.bodyBytesMax", integer(kib, 64 * mib, "bytes"),
+  bind(s.body_bytes_max, "http.bodyBytesMax", compared(integer(kib, 64 * mib, "bytes")),
        "Maximum size of a request body. Larger requests are rejected (413).");
   bind(s.request_read_timeout_ms, "http.requestReadTimeoutMs", integer(10, hour_ms, "ms"),
        "Timeout for receiving a request, measured from its first byte.");
@@ -158,12 +159,12 @@ void bind_http(const binder& bind, http::server_settings& s) {
        "load balancer needs to detect the change.");
   bind(s.drain_limit_ms, "http.drainTimeoutMs", integer(0, hour_ms, "ms"),
        "Maximum time that a graceful shutdown waits for requests in flight.");
-  bind(s.require_idempotency_key, "http.requireIdempotencyKey", boolean(),
+  bind(s.require_idempotency_key, "http.requireIdempotencyKey", compared(boolean()),
        "Rejects writes to resources without an Idempotency-Key (400). Many clients retry automatically, which creates duplicates unless "
        "the request has a key.");
-  bind(s.cors_origins, "http.corsOrigins", list("origins (https://app.example) or *", is_origin),
+  bind(s.cors_origins, "http.corsOrigins", compared(list("origins (https://app.example) or *", is_origin)),
        "Origins allowed to make cross-origin requests (CORS). * allows any origin, without credentials. If empty, none are allowed.");
-  bind(s.cors_credentials, "http.corsCredentials", boolean(),
+  bind(s.cors_credentials, "http.corsCredentials", compared(boolean()),
        "Allows cookies and client certificates in cross-origin requests. Cannot be combined with the origin *.");
   bind(s.trusted_proxies, "http.trustedProxies", list("addresses or networks (10.0.0.0/8)", is_address_or_network),
        "Proxies whose X-Forwarded-* and Forwarded headers are trusted. If empty, these headers are not trusted.");
@@ -174,28 +175,30 @@ void bind_http(const binder& bind, http::server_settings& s) {
   bind(s.tokens.keys_url, "security.keysUrl", authenticating(http_url()),
        "URL of the issuer's JSON Web Key Set (jwks_uri), as an alternative to security.keysFile. The last fetched keys stay in use while "
        "the URL is unavailable.");
-  bind(s.tokens.issuer, "security.issuer", text(), "Required issuer (iss claim) of tokens.");
-  bind(s.tokens.audience, "security.audience", text(), "Required audience (aud claim) of tokens.");
-  bind(s.tokens.roles_claim, "security.rolesClaim", text(), "Path of the token claim that lists the roles, such as realm_access.roles.");
-  bind(s.sign_in.client_id, "security.clientId", text(),
+  bind(s.tokens.issuer, "security.issuer", compared(text()), "Required issuer (iss claim) of tokens.");
+  bind(s.tokens.audience, "security.audience", compared(text()), "Required audience (aud claim) of tokens.");
+  bind(s.tokens.roles_claim, "security.rolesClaim", compared(text()),
+       "Path of the token claim that lists the roles, such as realm_access.roles.");
+  bind(s.sign_in.client_id, "security.clientId", compared(text()),
        "OpenID Connect client ID at security.issuer. Enables browser sign-in. Register /session/callback as the redirect URI.");
   bind(s.sign_in.client_secret, "security.clientSecret", secret(),
        "Client secret for security.clientId. Omit it if the issuer requires none.");
-  bind(s.sign_in.scopes, "security.scopes", text(), "OAuth scopes to request, separated by spaces, such as 'openid profile'.");
+  bind(s.sign_in.scopes, "security.scopes", compared(text()), "OAuth scopes to request, separated by spaces, such as 'openid profile'.");
   bind(s.machines_file, "security.machinesFile", authenticating(text()),
        with_program_name(
            "File that lists the clients with an API key or a client certificate. It is written by 'crema key' and reloaded on SIGHUP."));
-  bind(s.staff_roles, "security.staffRoles", list(), "Roles that are staff, in addition to those that the system declares as such.");
+  bind(s.staff_roles, "security.staffRoles", compared(list()),
+       "Roles that are staff, in addition to those that the system declares as such.");
   bind(s.permissions_file, "security.permissionsFile", text(),
        "JSON file with role permissions that replace those declared by the system. It has the format of the collections in "
        "/actuator/permissions.");
-  bind(s.insecure, "security.insecure", boolean(),
+  bind(s.insecure, "security.insecure", compared_without_sign_in(boolean(), agreement::opens),
        "Allows a non-loopback address without authentication or TLS, and forwarded requests without authentication. Use it only behind a "
        "proxy that provides both.");
   bind(s.allowed_hosts, "security.allowedHosts", list("host names without a port (crema.internal, .internal or *)", is_host_pattern),
        "Host names besides localhost that a node without authentication answers to. A leading dot matches all subdomains. * matches every "
        "name, which lets web pages reach the node by DNS rebinding.");
-  bind(s.management_token, "http.managementToken", secret(),
+  bind(s.management_token, "http.managementToken", compared_without_sign_in(secret(), agreement::restricts),
        "Bearer token for the management endpoints under /actuator (contexts, dead letters, backup, faults). If unset, they accept only "
        "local clients and no cross-origin requests.");
 
@@ -260,6 +263,10 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
        "PEM file with the certificate of the CA that signs the node certificates. This CA must sign no other certificates.");
   bind(s.peer_connections.file_bytes_per_s, "cluster.copyBytesPerSecond", integer(mib, 64 * gib, "bytes"),
        "Maximum transfer rate of a snapshot to a new or lagging node.");
+  bind(s.peer_connections.allow_open, "cluster.allowOpen", list(),
+       "Settings in which this node may be more open than the other nodes, or than at its last start, such as faults.enabled or sign-in. "
+       "Set it to open a cluster on purpose, and remove it afterwards.");
+  bind.require(check_allow_open);
   bind.constant(s.peer_connections.silence_max, "cluster.peerTimeoutMs");
 }
 
@@ -347,13 +354,13 @@ std::string name_of(const system_declaration& system, const setting_declaration&
 }
 
 void bind_own(const binder& bind, const std::string& name, const setting_declaration& declared, setting_value& value) {
-  if (auto* b = std::get_if<bool>(&value)) return bind(*b, name, boolean(), declared.meaning);
-  if (auto* n = std::get_if<std::int64_t>(&value)) return bind(*n, name, integer(declared.min, declared.max), declared.meaning);
-  if (!declared.choices.empty()) return bind(std::get<std::string>(value), name, choice_of(declared.choices), declared.meaning);
+  if (auto* b = std::get_if<bool>(&value)) return bind(*b, name, compared(boolean()), declared.meaning);
+  if (auto* n = std::get_if<std::int64_t>(&value)) return bind(*n, name, compared(integer(declared.min, declared.max)), declared.meaning);
+  if (!declared.choices.empty()) return bind(std::get<std::string>(value), name, compared(choice_of(declared.choices)), declared.meaning);
   auto d = text();
   d.min = declared.min;
   if (declared.max > 0) d.max = declared.max;
-  bind(std::get<std::string>(value), name, std::move(d), declared.meaning);
+  bind(std::get<std::string>(value), name, compared(std::move(d)), declared.meaning);
 }
 
 // Returns nullopt if the setting does not belong to a schedule.
@@ -369,7 +376,7 @@ std::optional<declaration> schedule_form(const system_declaration& system, const
 }
 
 void bind_time_zone(const binder& bind, node_settings& n) {
-  bind(n.time_zone, "node.timeZone", text("an IANA time zone such as Asia/Seoul (requires the tzdata package)", is_time_zone),
+  bind(n.time_zone, "node.timeZone", compared(text("an IANA time zone such as Asia/Seoul (requires the tzdata package)", is_time_zone)),
        "Time zone in which days and months begin, such as Asia/Seoul. A change does not move recorded events to another month. "
        "It must be the same on all nodes.");
   bind.also(n.http.time_zone, "node.timeZone");
@@ -445,7 +452,7 @@ void bind_system(const binder& bind, const system_declaration& system, const std
   for (const auto& declared : system.settings) {
     auto& value = s.system.emplace(declared.name, declared.default_value).first->second;
     if (auto form = schedule_form(system, declared.name))
-      bind(std::get<std::string>(value), name_of(system, declared, system_prefix), std::move(*form), declared.meaning);
+      bind(std::get<std::string>(value), name_of(system, declared, system_prefix), compared(std::move(*form)), declared.meaning);
     else
       bind_own(bind, name_of(system, declared, system_prefix), declared, value);
   }

@@ -22,6 +22,7 @@
 #include "http/connection/request_telemetry.hpp"
 #include "http/connection/session.hpp"
 #include "http/connection/transport.hpp"
+#include "http/handlers/revoked_tokens.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/message/problem.hpp"
 
@@ -194,7 +195,18 @@ void engine::start(bool listens, std::optional<int> inherited_socket) {
   drain_timer_.emplace(acceptor_->get_executor());
   if (listens) net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
   systems.handle_other_nodes([this](std::function<void()> work) { slow->post(std::move(work)); });
+  revocations_timer_.emplace(acceptor_->get_executor());
+  const auto* const only = systems.find("/");  // a cluster serves one system
+  if (only != nullptr && only->facade.others() != nullptr && systems.auth.tokens()) tick_revocations(*only->facade.others());
   for (auto& l : loops_) l.start();
+}
+
+void engine::tick_revocations(other_nodes& others) {
+  fetch_revoked_tokens(others, systems.auth.tokens(), wall_clock().ms / 1000);
+  revocations_timer_->expires_after(revoked_tokens_interval);
+  revocations_timer_->async_wait([this, &others](const boost::system::error_code&) {
+    if (!stopping_) tick_revocations(others);
+  });
 }
 
 // Ends by itself once no work waits. The handler does not own the engine, which owns its loop.
@@ -347,6 +359,20 @@ query_pool& engine::pool_for(const query_port& facade) {
   return waiting_ ? *waiting_ : *slow;
 }
 
+query_pool& engine::budgeted_pool_for(const query_port& facade) {
+  if (!facade.queries_wait({})) return *budgeted;
+  std::call_once(budgeted_began_to_wait_, [this] {
+    budgeted_waiting_.emplace(fair_shares::seats.back(), std::chrono::milliseconds(settings.request_time_limit_ms));
+    has_budgeted_waiting_ = true;
+  });
+  return has_budgeted_waiting_ ? *budgeted_waiting_ : *budgeted;
+}
+
+std::optional<fair_shares::queue> engine::queue_before(const query_pool& pool) const noexcept {
+  if (&pool == &*budgeted) return fair_shares::queue::queries;
+  return has_budgeted_waiting_ && &pool == &*budgeted_waiting_ ? std::optional(fair_shares::queue::remote_queries) : std::nullopt;
+}
+
 // On the first loop, which owns drain_timer_.
 void engine::finish_drain() {
   std::unique_lock lock(mutex_);
@@ -365,6 +391,8 @@ void engine::stop() {
   budgeted->join();
   std::call_once(began_to_wait_, [] {});
   if (waiting_) waiting_->join();
+  std::call_once(budgeted_began_to_wait_, [] {});
+  if (budgeted_waiting_) budgeted_waiting_->join();
   std::promise<void> told;
   net::post(acceptor_->get_executor(), [this, &told] {
     boost::system::error_code ec;
@@ -372,6 +400,7 @@ void engine::stop() {
     acceptor_->close(ec);
     accept_pause_->cancel();
     drain_timer_->cancel();
+    revocations_timer_->cancel();
     for (const auto& s : all_sessions()) s->close();
     told.set_value();
   });
@@ -381,6 +410,7 @@ void engine::stop() {
   slow.reset();  // tasks posted after join() hold their sessions, and so this engine
   scans_.reset();
   budgeted.reset();
+  budgeted_waiting_.reset();
   handshakes.join();
 }
 

@@ -101,7 +101,10 @@ existing=$data/n1
 # Three replicas per shard, regardless of the number of nodes.
 ((nodes <= 3 || shards == 1)) || [[ -n $is_split || " ${arguments[*]} " =~ \ cluster\.(replicas=|shards=1\ ) ]] || arguments+=(--set cluster.replicas=3)
 
-"$source_dir/tools/may-enable-faults.sh" "$binary" "${arguments[@]}" "${as_gateway[@]}" --listen 127.0.0.1:8080 && arguments+=(--set faults.enabled=true)
+"$source_dir/tools/may-enable-faults.sh" "$binary" "${arguments[@]}" "${as_gateway[@]}" --listen 127.0.0.1:8080 && {
+  arguments+=(--set faults.enabled=true)
+  [[ " ${arguments[*]} " == *" cluster.allowOpen="* ]] || arguments+=(--set cluster.allowOpen=faults.enabled)  # the last run may have had none
+}
 
 if [[ -n $provider ]]; then
   source "$source_dir/tools/with-payments.sh"

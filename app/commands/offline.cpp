@@ -181,7 +181,7 @@ std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::p
   for (const auto& contexts : system.microservices)
     if (const auto own = directory / system.contexts[contexts.front()].name; std::filesystem::exists(own))
       storage::throw_format_error(own.string() + " exists already; choose a new or empty directory with --data");
-  if (shards == 1) return {directory};
+  if (shards == 1) return {directory};  // FROZEN: the only shard has no directory of its own
   require_no_data(directory);
   std::vector<std::filesystem::path> all;
   while (all.size() < shards) all.push_back(directory / storage::name_of_shard(all.size()));

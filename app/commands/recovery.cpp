@@ -66,6 +66,7 @@ shard_ends read_ends(const system_catalog& systems, const std::vector<std::files
 
 void recover_shards(const system_catalog& systems, const std::vector<std::filesystem::path>& shards,
                     const storage::node_store_options& options) {
+  // For speed: this reads all journals, and the only shard cannot have seen what another has lost.
   const auto ends = shards.size() > 1 ? read_ends(systems, shards, options) : shard_ends{};
   const auto now = actors::system_clock().wall();
   for (const auto& shard : shards)

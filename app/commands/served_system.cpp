@@ -15,6 +15,7 @@
 #include "cluster/member/member.hpp"
 #include "cluster/member/standalone_node.hpp"
 #include "cluster/member/system_environment.hpp"
+#include "config/shared_settings.hpp"
 #include "config/text_formats.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -141,16 +142,17 @@ std::filesystem::path directory_of(const config::node_settings& s, const std::st
 
 std::vector<std::filesystem::path> shard_directories_of(const config::node_settings& s, const std::string& system_prefix) {
   const auto directory = std::filesystem::path(s.data_directory) / system_prefix;
-  if (s.cluster.shards == 1) return {directory};
+  if (s.cluster.shards == 1) return {directory};  // FROZEN: the only shard has no directory of its own
   std::vector<std::filesystem::path> all;
   while (all.size() < s.cluster.shards) all.push_back(directory / storage::name_of_shard(all.size()));
   return all;
 }
 
-std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const config::node_settings& s) {
+std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const config::node_settings& s, const system_declaration& system) {
+  // A node of a microservice fills only the buffers of its own shards, and that of the coordination shard.
+  const auto filled = std::min(shards_per_microservice(system, s.cluster.shards) + 1, s.cluster.shards);
   std::vector<std::shared_ptr<storage::commit_buffer>> all(s.backup.url.empty() ? 0 : shard_directories_of(s, {}).size());
-  for (auto& buffer : all)
-    buffer = std::make_shared<storage::commit_buffer>(cluster::share_of(s.backup.buffer_bytes, all.size(), 16U << 20U));
+  for (auto& buffer : all) buffer = std::make_shared<storage::commit_buffer>(cluster::share_of(s.backup.buffer_bytes, filled, 16U << 20U));
   return all;
 }
 
@@ -277,6 +279,8 @@ config::node_settings configure(const config::values& v, const system_declaratio
   config::check_services(system, settings.runtime.system, section);
   settings.store.log.log.run_sync = measured_syncs(shared);
   settings.cluster.peer_connections.expiries = shared.expiries;
+  if (!settings.cluster.node.empty())
+    settings.cluster.peer_connections.shared = config::shared_settings_of(v, shared.systems.find(system.name), system);
   return settings;
 }
 
@@ -305,7 +309,9 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   if (p.runtime.faults_enabled) p.wrap_store = with_disk_faults;
   if (is_standalone) return std::make_unique<cluster::standalone_node>(p);
   p.declaration = storage::declaration_digest(s.system);
-  return cluster::make_member(p);
+  auto member = cluster::make_member(p);
+  cluster::remember_shared_settings(p.directory, p.cluster.peer_connections);
+  return member;
 }
 
 // Verifies suspect data before they are served.
@@ -334,7 +340,7 @@ served_system::served_system(const config::values& v, system_declaration declare
       settings(configure(v, system, system_prefix.empty() ? "" : system_prefix + ".", shared, adapters)),
       services(
           std::make_shared<outbound::service_client>(system, settings.endpoints, settings.runtime.system, config::requires_sign_in(v))),
-      recent_commits(commit_buffers_of(settings)),
+      recent_commits(commit_buffers_of(settings, system)),
       metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
       recent_metrics(system_prefix) {

@@ -18,6 +18,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/base/tls/certificate_expiries.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/health.hpp"
 #include "core/values/time_zone_rules.hpp"
@@ -98,7 +99,8 @@ std::uint64_t connections_to_services(const served_systems& systems) {
   for (const auto& s : systems.all)
     for (const auto& c : s.system.contexts)
       if (c.service && c.is_used(s.settings.runtime.system))
-        most += std::uint64_t{s.settings.runtime.contexts.at(c.name).bulkhead.concurrent_max} * s.settings.cluster.shards;
+        most += std::uint64_t{s.settings.runtime.contexts.at(c.name).bulkhead.concurrent_max} *
+                shards_per_microservice(s.system, s.settings.cluster.shards);
   return most;
 }
 

@@ -1,4 +1,4 @@
-// A leader's responses to the commands that other nodes forwarded in its term. Used to deduplicate them.
+// A leader's responses to the commands that other nodes forwarded in its term, or to their operators' requests. Used to deduplicate them.
 //
 // An idempotency key covers only what was carried out. Without this table, the second copy of a refused command could be carried out after
 // its refusal. Source: Ongaro, "Consensus: Bridging Theory and Practice", section 6.3. Pure; the owner locks.

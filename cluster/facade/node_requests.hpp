@@ -1,7 +1,11 @@
 // Forwards operator requests to other nodes, and serves the requests that they forward. Part of the clustered facade.
 //
-// A request for the leader waits until there is one, and is retried if it reached a former leader. A lost request is resent only if it is
-// read-only. Otherwise the caller learns that the outcome is unknown.
+// A request for the leader waits until there is one. An attempt is sent to one node, again and again until that node answers. The node
+// handles it once (client_sessions.hpp), so its refusal holds for all copies. It forgets that when it restarts, so a change names the
+// session of the process that may carry it out.
+//
+// A new attempt begins only if the request is read-only, or if the last attempt is proven not to be carried out. Otherwise the caller
+// learns that the outcome is unknown.
 //
 // Thread-safe. Runs no callbacks under a lock, except the handler of answer_by().
 #pragma once
@@ -9,6 +13,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -16,6 +21,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
+#include "cluster/facade/client_sessions.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/ports/system_facade.hpp"
@@ -33,7 +39,7 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
     std::function<bool(const std::string& node, std::string message)> send;  ///< false: it is lost
     std::function<bool()> is_down = [] { return false; };
   };
-  explicit node_requests(parts p) : parts_(std::move(p)), waiting_(parts_.seed) {}
+  explicit node_requests(parts p);
 
   // other_nodes
   bool leader_is_local() const override { return parts_.leader() == parts_.node; }
@@ -49,27 +55,41 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   void receive(const std::string& node, std::string_view message);
   /// Treats the outstanding requests to `node` as lost.
   void lose(const std::string& node);
-  /// Call periodically: expires overdue requests.
+  /// Call periodically: expires overdue requests, and resends those that may be lost.
   void tick();
 
  private:
+  struct attempt {
+    std::string node;           // empty: there is none
+    std::uint64_t session = 0;  // of that node; 0: not known yet, and it refuses a change
+    std::uint64_t copies = 0;   // that may have arrived
+    std::int64_t sent_ms = 0;   // the last copy
+  };
   struct waiting {
     node_request asked;
     node_responses done;
-    std::int64_t deadline_ms = 0;
-    bool for_leader = false;
-    std::string sent_to;  // empty: nobody has it
+    std::string addressee;  // empty: the leader
+    std::int64_t asked_ms = 0;
+    attempt latest = {};
+
+    bool may_have_changed() const;
   };
+  struct forwarded;
   void ask(waiting w);
   void pass_on(std::uint64_t number);
-  void keep_unsent(std::uint64_t number);
-  void answer(const std::string& node, std::uint64_t number, bool for_leader, node_request asked);
+  std::uint64_t end_attempt(std::uint64_t number);
+  void serve(const std::string& node, std::uint64_t number, forwarded request);
   void receive_response(const std::string& node, std::uint64_t number, node_response a);
+  void receive_session(const std::string& node, std::uint64_t number, std::uint64_t session);
+  std::uint64_t receive_refusal(const std::string& node, std::uint64_t number);
 
   const parts parts_;
+  const std::uint64_t session_;  // random, and never 0
   std::atomic<bool> leader_wait_timed_out_ = false;
-  std::mutex mutex_;
+  std::mutex mutex_;  // guards the next three
   open_requests<waiting> waiting_;
+  std::map<std::string, std::uint64_t> sessions_;  // of other nodes, as last heard
+  client_sessions served_;
   std::mutex handler_mutex_;
   handler handler_;
 };

@@ -331,7 +331,7 @@ result<page> shard_router::merged(collection_ref from, const finder_declaration*
   };
   const auto missing = request.without_shards & (shard_mask().set() >> (shard_mask().size() - all.count) << all.first);
   if (missing.any() && (is_global(from) || adds_up(from))) return naming(missing, has_no_leader());
-  if (all.count == 1 && missing.none()) return part_of(0, request)();
+  if (all.count == 1 && missing.none()) return part_of(0, request)();  // for speed: there is nothing to merge
   if (!adds_up(from)) return merged_page(request, all.count, parts_.rows_max, part_of);
   added_source source{part_of, [&](const value& row) { return passes(row, request.filters, system().formats); }};
   if (finder != nullptr) source.get = [&](std::size_t position, std::uint64_t id) { return shards_[all.first + position]->get(from, id); };

@@ -157,6 +157,9 @@ std::vector<std::string> problems_of(const cluster_view& v) {
   if (v.has_diverged) problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority agrees. Restore a backup.");
   for (auto& problem : v.fitness.problems()) problems.push_back(std::move(problem));
   evaluate_connections(v, problems);
+  for (const auto& [name, link] : v.peer_connections)
+    for (const auto& difference : link.differences)
+      if (link.up && std::ranges::count(problems, difference) == 0) problems.push_back(difference);
   std::set<std::string> versions, zone_rules;
   for (const auto& [name, row] : v.nodes) {
     if (!is_reached(v, name)) problems.push_back(name + " cannot be reached from " + v.node + ".");

@@ -288,6 +288,11 @@ cluster_view shard_host::view() const {
   return view;
 }
 
+std::uint64_t shard_host::applied() const {
+  const std::lock_guard lock(mutex_);
+  return status_.view.applied;
+}
+
 nlohmann::json shard_host::status() const { return show(view()); }
 
 std::vector<std::string> shard_host::nodes() const {

@@ -83,6 +83,8 @@ class shard_host final : public storage::commit_order, public facade_host {
   bool has_cluster() const;
   /// All nodes of the cluster.
   std::vector<std::string> nodes() const;
+  /// As in view(), which copies much more.
+  std::uint64_t applied() const;
   /// See actors::node_dependencies.
   std::string unpurged_node(std::uint64_t purge) const;
   /// Transfers leadership to any eligible node.

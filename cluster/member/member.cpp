@@ -1,9 +1,12 @@
 #include "cluster/member/member.hpp"
 
 #include <algorithm>
+#include <fstream>
+#include <iterator>
 #include <utility>
 
 #include "cluster/member/sharded_member.hpp"
+#include "cluster/transport/settings_comparison.hpp"
 #include "core/base/process/process.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/kv/directory/marker_file.hpp"
@@ -39,9 +42,24 @@ started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors
 
 std::unique_ptr<member> make_member(const member_dependencies& p) {
   if (p.cluster.shards > 1) return std::make_unique<sharded_member>(p);
+  // The same shard_member, without the router, for speed. Its directory and its cluster's name are FROZEN.
   auto only = shard_member::parts::of_node(p, transport_factory_of(p, p.cluster.name));
   if (p.make_copy) only.node.copy = p.make_copy({});
   return std::make_unique<shard_member>(std::move(only));
+}
+
+void remember_shared_settings(const std::filesystem::path& directory, const transport_settings& settings) {
+  const auto file = directory / "shared-settings";  // FROZEN: docs/formats/README.md
+  const auto now = encode(without_defaults(settings.shared));
+  if (std::ifstream in(file, std::ios::binary); in) try {
+      const std::string before(std::istreambuf_iterator<char>(in), {});
+      if (before == now) return;
+      if (const auto objection = objection_to_opening(settings, decode<std::vector<shared_setting>>(before), "at its last start"))
+        throw std::invalid_argument(*objection);
+    } catch (const decode_error&) {
+      throw std::invalid_argument(file.string() + " is damaged; check the node's settings, and remove the file");
+    }
+  storage::replace_file(file, now);
 }
 
 storage::node_store_options share_of_shard(storage::node_store_options store, std::uint64_t replicas, std::uint64_t led) {

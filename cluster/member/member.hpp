@@ -50,6 +50,10 @@ struct member_dependencies {
 /// cannot live in several shards.
 std::unique_ptr<member> make_member(const member_dependencies& p);
 
+/// Stores the node's shared settings in its directory, which the caller has locked. Throws std::invalid_argument if they are more open
+/// than those of its last start: the node could serve its data before it meets another one. Throws storage::storage_error.
+void remember_shared_settings(const std::filesystem::path& directory, const transport_settings& settings);
+
 /// Which nodes have a replica of the shard. `replicas`: as in node_settings.
 replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas);
 

@@ -68,6 +68,7 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
   router_.emplace(std::move(router));
 }
 
+// The only shard needs no router, which would cost each request a step.
 system_facade& standalone_node::facade() noexcept { return router_ ? static_cast<system_facade&>(*router_) : shards_.front().node; }
 
 std::vector<feed_source*> standalone_node::feeds() {

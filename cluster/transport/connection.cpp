@@ -9,6 +9,8 @@
 #include <boost/asio/write.hpp>
 #include <charconv>
 #include <utility>
+
+#include "cluster/transport/settings_comparison.hpp"
 #include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
@@ -219,6 +221,28 @@ std::string connection::reason_of(const error_code& e) {
   // OpenSSL's error says that a certificate was not trusted; the verdict says why.
   const long verdict = tls_ ? SSL_get_verify_result(tls_->native_handle()) : X509_V_OK;
   return verdict == X509_V_OK ? e.message() : e.message() + ": " + X509_verify_cert_error_string(verdict);
+}
+
+std::string engine::announce_settings() const {
+  if (settings.shared.empty()) return {};
+  const auto up_ms = static_cast<std::uint64_t>((steady::now() - started_at) / std::chrono::milliseconds(1));
+  return encode(announced_settings{up_ms, without_defaults(settings.shared)});
+}
+
+// A member that was there first stays, or else restricting one node would stop all others. A node that has run alone is no member yet: at
+// the start of a whole cluster, the order must not matter.
+std::vector<std::string> engine::compare_settings(const std::string& node, std::string_view announced) {
+  if (announced.empty() || settings.shared.empty() || node == owner.node || !objection_to_self.empty()) return {};
+  const auto other = decode<announced_settings>(announced);
+  const auto up_ms = static_cast<std::uint64_t>((steady::now() - started_at) / std::chrono::milliseconds(1));
+  const bool was_member_first = has_met_peer && cluster_id != 0 && up_ms > other.up_ms;
+  if (auto objection = was_member_first ? std::nullopt : objection_to_opening(settings, other.changed, "on " + node)) {
+    const std::lock_guard lock(objection_mutex);
+    objection_to_self = std::move(*objection);
+    return {};
+  }
+  has_met_peer = true;
+  return differences(settings.shared, "on " + owner.node, other.changed, "on " + node);
 }
 
 }  // namespace crema::cluster

@@ -19,6 +19,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -123,9 +124,18 @@ struct engine {
   steady::time_point next_chunk_at = {};
   std::atomic<std::uint64_t> cluster_id{0};  ///< 0: none yet
   const std::uint64_t incarnation = process::random_number();
+  const steady::time_point started_at = steady::now();
+  bool has_met_peer = false;                ///< one whose settings did not refuse this node
+  mutable std::mutex objection_mutex = {};  ///< guards the next one, which only the transport thread changes
+  std::string objection_to_self = {};       ///< as refusals::of_this_node
 
   /// Whether this node and another one belong together, as far as both know.
   bool is_of_cluster(std::uint64_t other) const noexcept { return other == 0 || cluster_id == 0 || other == cluster_id; }
+
+  /// For a handshake.
+  std::string announce_settings() const;
+  /// Compares the settings in a peer's handshake, and returns the differences. Sets `objection_to_self`. Throws decode_error.
+  std::vector<std::string> compare_settings(const std::string& node, std::string_view announced);
 
   std::shared_ptr<connection> dial(const std::string& address, const std::string& node, connection_purpose purpose,
                                    std::shared_ptr<connection_handler> user, std::optional<std::uint64_t> as_incarnation = {}) {
@@ -133,7 +143,7 @@ struct engine {
     const auto silence_ms_max = static_cast<std::uint32_t>(settings.silence_max.count());
     // A peer known only by its address may have any name.
     c->dial(address, {peer_protocol_version, owner.cluster, owner.system, owner.node, node == address ? std::string() : node, purpose,
-                      silence_ms_max, cluster_id, owner.fixed_settings, as_incarnation.value_or(incarnation)});
+                      silence_ms_max, cluster_id, owner.fixed_settings, as_incarnation.value_or(incarnation), announce_settings()});
     return c;
   }
 

@@ -75,6 +75,7 @@ struct hello {
   std::uint64_t cluster_id = 0;      ///< of the node that dials; 0: it has none yet
   std::string fixed_settings{};      ///< as in local_peer
   std::uint64_t incarnation = 0;     ///< name_guard.hpp
+  std::string settings{};            ///< announced_settings; empty: the node compares none
 };
 void layout(auto& io, is<hello> auto& h) {
   io(h.version, h.cluster, h.system, h.node, h.to, h.purpose);
@@ -82,17 +83,20 @@ void layout(auto& io, is<hello> auto& h) {
   io(h.silence_ms_max);
   io.fixed64(h.cluster_id);
   io(h.fixed_settings, h.incarnation);
+  io.rest(h.settings);
 }
 
 /// Of the node that was dialled.
 struct welcome {
   std::string node;
   std::uint64_t cluster_id = 0, incarnation = 0;
+  std::string settings{};  ///< as in hello
 };
 void layout(auto& io, is<welcome> auto& w) {
   io(w.node);
   io.fixed64(w.cluster_id);
   io(w.incarnation);
+  io.rest(w.settings);
 }
 
 /// The limit on unsent message bytes per peer, which also bounds partly received messages. FROZEN: a node with a lower limit would close

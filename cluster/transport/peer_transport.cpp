@@ -178,12 +178,15 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   void come_up(connection& c, const welcome& w) {
     if (!engine_.is_of_cluster(w.cluster_id)) return c.close(std::string(another_cluster));
+    auto differences = engine_.compare_settings(w.node, w.settings);
+    if (!engine_.objection_to_self.empty()) return c.close(engine_.objection_to_self);
     failed_dials_ = 0;
     incarnation_ = w.incarnation;
     {
       const std::lock_guard lock(mutex_);
       state_.reported_name = w.node;
       state_.cluster_id = w.cluster_id;
+      state_.differences = std::move(differences);
       state_.up = true;
       changed_at_ = steady::now();
     }
@@ -339,8 +342,8 @@ class listener {
 
   // Any thread.
   refusals refused() const {
-    const std::lock_guard lock(mutex_);
-    return {refusals_.count, refusals_.last, names_.duplicates(steady::now())};
+    const std::scoped_lock lock(mutex_, engine_.objection_mutex);
+    return {refusals_.count, refusals_.last, names_.duplicates(steady::now()), engine_.objection_to_self};
   }
 
  private:
@@ -355,10 +358,13 @@ class listener {
       if (const auto objection = objection_to(h, e); !objection.empty()) return c.refuse(objection);
       if (!c.authenticates_as(h.node)) return c.refuse("the certificate is not that of node " + h.node);
       if (const auto objection = listener_.objection_to_name(h); !objection.empty()) return c.refuse(std::string(objection));
+      e.compare_settings(h.node, h.settings);
+      if (!e.objection_to_self.empty()) return c.refuse(e.objection_to_self);
       auto user = h.purpose == connection_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
       c.set_connection_handler(std::move(user),
                                std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(h.silence_ms_max), 10ms, 60s));
-      c.send({frame_kind::welcome, std::min(h.version, peer_protocol_version), encode(welcome{e.owner.node, e.cluster_id, e.incarnation})});
+      c.send({frame_kind::welcome, std::min(h.version, peer_protocol_version),
+              encode(welcome{e.owner.node, e.cluster_id, e.incarnation, e.announce_settings()})});
     }
     void on_closed(const std::string& why) override { listener_.record_denial(from_, why); }
 
@@ -419,6 +425,9 @@ class tcp_transport final : public peer_transport {
   tcp_transport(const transport_settings& s, const local_peer& owner, transport_events events)
       : engine_{s, owner, std::move(events), s.tls ? load_certificates(s) : nullptr},
         listener_(engine_, [this](const std::string& node) { return holder_of(node); }) {
+    if (constexpr auto bytes_max = frame_payload_max - 4096; engine_.announce_settings().size() > bytes_max)
+      throw std::invalid_argument("the changed settings and grants take more than " + std::to_string(bytes_max) +
+                                  " bytes, so nodes cannot compare them; move grants from security.permissionsFile into the declaration");
     listener_.accept();
     thread_ = std::thread([this] { run(); });
   }

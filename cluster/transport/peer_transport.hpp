@@ -58,15 +58,17 @@ struct peer_status {
   std::chrono::microseconds round_trip{0};  ///< of the latest ping that was answered
   std::uint64_t bytes_sent = 0, messages_dropped = 0;
   std::string last_error;
-  std::string reported_name;     ///< the name by which it was last welcomed there
-  std::uint64_t cluster_id = 0;  ///< as it said then; 0: it had none
+  std::string reported_name;                  ///< the name by which it was last welcomed there
+  std::uint64_t cluster_id = 0;               ///< as it said then; 0: it had none
+  std::vector<std::string> differences = {};  ///< between its settings then and this node's, as sentences
 };
 
-/// Connections to this node that were refused.
+/// Connections to this node that were refused, and why the node itself is.
 struct refusals {
   std::uint64_t count = 0;
   std::string last;
   std::vector<std::string> duplicates = {};  ///< name_guard::duplicates()
+  std::string of_this_node = {};             ///< if set, it is more open than a peer, admits no more connections, and must stop
 };
 
 /// All peer connections of a node (open_transport), or one shard's share of them (shared_transport).

@@ -225,7 +225,7 @@ std::optional<problem> management_guard::refuse(const request& r) const {
 authenticator::authenticator(const server_settings& s, issuer_transport to_issuer)
     : management(s.management_token),
       sessions_(s.sessions),
-      verifier_(s.tokens.keys_file.empty() ? nullptr : std::make_unique<identity::token_verifier>(s.tokens)),
+      verifier_(s.tokens.keys_file.empty() ? nullptr : std::make_shared<identity::token_verifier>(s.tokens)),
       machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file)),
       issuer_(verifier_ && to_issuer ? std::make_shared<const issuer_client>(s.tokens.issuer, s.sign_in, std::move(to_issuer)) : nullptr) {}
 
@@ -247,10 +247,6 @@ std::variant<principal_ptr, problem> authenticator::admit(std::string_view token
   if (machines_ && identity::is_api_key(token)) return admitted(machines_->verify_api_key(token, now_s));
   return admitted(verifier_ ? verifier_->verify_credential(std::string(token), now_s)
                             : identity::verdict{nullptr, "It is not an API key."});
-}
-
-void authenticator::sign_out(std::string_view token, timestamp now) {
-  if (verifier_) verifier_->revoke(std::string(token), now.ms / 1000);
 }
 
 std::variant<authenticator::issued, problem> authenticator::choose(const issuer_client::tokens& given,

@@ -113,8 +113,8 @@ class authenticator {
   std::variant<principal_ptr, problem> admit(const request& r) const;
   /// Returns the principal of a non-empty token or API key, or why it is invalid. Requires authentication to be on.
   std::variant<principal_ptr, problem> admit(std::string_view token, timestamp now) const;
-  /// Revokes the token on this node. API keys belong to programs, and stay valid.
-  void sign_out(std::string_view token, timestamp now);
+  /// Null if tokens are not accepted.
+  const std::shared_ptr<identity::token_verifier>& tokens() const noexcept { return verifier_; }
 
   /// The issuer for browser sign-in, or null.
   const std::shared_ptr<const issuer_client>& issuer() const noexcept { return issuer_; }
@@ -137,7 +137,7 @@ class authenticator {
 
  private:
   const std::shared_ptr<const session_store> sessions_;
-  const std::unique_ptr<identity::token_verifier> verifier_;  // null: tokens are not accepted
+  const std::shared_ptr<identity::token_verifier> verifier_;  // null: tokens are not accepted
   const std::unique_ptr<identity::machine_list> machines_;    // null: there are none
   const std::shared_ptr<const issuer_client> issuer_;
   identity::revocation_list used_;  // attempts to sign in

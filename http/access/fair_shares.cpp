@@ -156,12 +156,13 @@ void fair_shares::charge(const client_id& client, double ms, std::int64_t now_ms
 }
 
 bool fair_shares::has_seats(const turn& t) const {
-  return (t.in == queue::requests ? request_seats_[0] + request_seats_[1] : query_seats_) + t.width <= seats[index_of(t.in)];
+  return (t.in == queue::requests ? request_seats_[0] + request_seats_[1] : query_seats_[index_of(t.in)]) + t.width <=
+         seats[index_of(t.in)];
 }
 
 void fair_shares::take_seats(holder& h, const account& client, const turn& t) {
   if (is_paced(client)) heavy_debt_ms_ += turn_cost_ms;
-  if (t.in == queue::queries) return void(++query_seats_);
+  if (t.in != queue::requests) return void(++query_seats_[index_of(t.in)]);
   free_seats(h);
   request_seats_[0] += h.seats_ = t.width;
   h.seated_in_ = now_ms_ / seat_ms;
@@ -210,16 +211,16 @@ void fair_shares::leave_requests(holder& h, std::int64_t now_ms) {
   serve(lock);
 }
 
-void fair_shares::leave_queries(std::int64_t now_ms) {
+void fair_shares::leave_queries(std::int64_t now_ms, queue in) {
   std::unique_lock lock(mutex_);
   pass_time(now_ms);
-  --query_seats_;
+  --query_seats_[index_of(in)];
   serve(lock);
 }
 
 // Gives the free seats to those who wait, and unlocks. Queries come first: their requests have waited once already.
 void fair_shares::serve(std::unique_lock<std::mutex>& lock, decided_turns decided) {
-  for (const auto in : {index_of(queue::queries), index_of(queue::requests)})
+  for (const auto in : {index_of(queue::queries), index_of(queue::remote_queries), index_of(queue::requests)})
     while (all_.waiting[in] > 0 && has_seats({static_cast<queue>(in)})) {
       auto* next = &all_;
       const auto rank = [in](const account* a) { return std::pair(a->waiting[in] == 0, a->use(budget::processor_ms) / a->shares()); };

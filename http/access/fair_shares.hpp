@@ -34,7 +34,7 @@ class fair_shares {
   /// Beyond so many, the new clients of a group share one account.
   static constexpr std::size_t accounts_max = 16384;
   /// Of each queue. A request gives up its seat after one or two `seat_ms`, since it then waits for something else than a processor.
-  static constexpr std::array<std::size_t, 2> seats{128, 2};
+  static constexpr std::array<std::size_t, 3> seats{128, 2, 4};
   static constexpr std::int64_t seat_ms = 50;
   /// Staff count as present for so long after a request.
   static constexpr std::int64_t staff_present_ms = 10'000;
@@ -46,7 +46,7 @@ class fair_shares {
     double writes_per_minute = 0, audit_lines_per_minute = 60;  ///< at least 2
     double heavy_cores = 0;                                     ///< for all heavy clients together, while staff are present
   };
-  enum class queue : std::uint8_t { requests, queries };
+  enum class queue : std::uint8_t { requests, queries, remote_queries };
   /// A refusal says after how many ms the same attempt succeeds, unless the client makes others meanwhile.
   using refusal = std::optional<std::int64_t>;
   struct turn {
@@ -89,7 +89,7 @@ class fair_shares {
   /// Calls `then` on any thread, outside the lock, once the turn has its seats or is refused.
   void enter(holder& h, const client_id& client, const turn& t, std::int64_t now_ms, std::function<void(refusal)> then);
   void leave_requests(holder& h, std::int64_t now_ms);
-  void leave_queries(std::int64_t now_ms);
+  void leave_queries(std::int64_t now_ms, queue in = queue::queries);
   /// Returns whether another one is due.
   bool tick(std::int64_t now_ms);
 
@@ -116,11 +116,11 @@ class fair_shares {
     account* parent = nullptr;
     std::vector<account*> children;
     std::array<double, budget_count> uses{};
-    std::array<std::size_t, 2> waiting{};  // by queue
+    std::array<std::size_t, seats.size()> waiting{};  // by queue
     std::uint64_t last_use = 0;
     std::int64_t on_site_until_ms = 0;
     std::list<holder*> holders;  // the least recently used is first
-    std::array<std::list<waiter>, 2> waiters;
+    std::array<std::list<waiter>, seats.size()> waiters;
 
     double use(budget b) const noexcept { return uses[static_cast<std::size_t>(b)]; }
     double shares() const noexcept { return on_site_until_ms != 0 ? 16 : 1; }
@@ -152,8 +152,8 @@ class fair_shares {
   std::uint64_t uses_ = 0;
   std::int64_t now_ms_ = 0, decayed_at_ms_ = 0, staff_until_ms_ = 0, swept_in_ = 0;
   double heavy_debt_ms_ = 0;
-  std::array<std::size_t, 2> request_seats_{};  // taken in this period of seat_ms, and in the one before
-  std::size_t query_seats_ = 0;
+  std::array<std::size_t, 2> request_seats_{};           // taken in this period of seat_ms, and in the one before
+  std::array<std::size_t, seats.size()> query_seats_{};  // by queue
   bool ticks_ = false;
 };
 

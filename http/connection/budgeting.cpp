@@ -125,16 +125,17 @@ void session::leave_turn() {
 }
 
 // The pool's own queue stays short, so that the order is that of the shares.
-void session::post_in_turn(std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::refusal)> work) {
+void session::post_in_turn(query_pool& pool, std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::refusal)> work) {
   leave_turn();
-  auto then = [&e = *engine_, work = std::move(work)](fair_shares::refusal refused) {
+  const auto in = *engine_->queue_before(pool);
+  auto then = [&e = *engine_, &pool, in, work = std::move(work)](fair_shares::refusal refused) {
     if (refused) return work(refused);
-    e.budgeted->post([&e, work] {
+    pool.post([&e, in, work] {
       work(std::nullopt);
-      e.shares.leave_queries(steady_ms());
+      e.shares.leave_queries(steady_ms(), in);
     });
   };
-  const fair_shares::turn turn{.in = fair_shares::queue::queries, .wait_ms = wait_ms};
+  const fair_shares::turn turn{.in = in, .wait_ms = wait_ms};
   if (payer_.shares->try_enter(holder_, payer_.client, turn, steady_ms())) return then(std::nullopt);
   payer_.shares->enter(holder_, payer_.client, turn, steady_ms(), std::move(then));
 }
@@ -182,8 +183,12 @@ response session::over_budget(budget exceeded, std::int64_t retry_after_ms) {
 }
 
 query_pool& session::pool_for(bool is_scan) const {
-  if (payer_ && (at_ == nullptr || !at_->facade.queries_wait({}))) return *engine_->budgeted;
+  if (payer_) return at_ == nullptr ? *engine_->budgeted : engine_->budgeted_pool_for(at_->facade);
   return at_ == nullptr ? *engine_->slow : is_scan ? engine_->scan_pool_for(at_->facade) : engine_->pool_for(at_->facade);
+}
+
+processor_meter::work session::work_off_loop() const {
+  return payer_ && at_ != nullptr && at_->facade.queries_wait({}) ? processor_meter::work::remote : processor_meter::work::lengthy;
 }
 
 }  // namespace crema::http

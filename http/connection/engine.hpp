@@ -119,7 +119,11 @@ class engine : public std::enable_shared_from_this<engine> {
   reader_pool readers;
   /// The pool for queries that must not run on an I/O thread. Queries that wait for other nodes have a separate pool.
   query_pool& pool_for(const query_port& facade);
-  /// Likewise for scans and exports. Local ones have a thread with a low priority, so that they delay no other work.
+  /// Likewise for clients with a budget.
+  query_pool& budgeted_pool_for(const query_port& facade);
+  /// The fair queue in front of a pool of those; nullopt for any other pool.
+  std::optional<fair_shares::queue> queue_before(const query_pool& pool) const noexcept;
+  /// As pool_for(), for scans and exports. Local ones have a thread with a low priority, so that they delay no other work.
   query_pool& scan_pool_for(const query_port& facade) { return facade.queries_wait({}) ? pool_for(facade) : *scans_; }
 
   std::atomic<std::size_t> in_flight{0}, streams{0}, connections{0};
@@ -134,6 +138,7 @@ class engine : public std::enable_shared_from_this<engine> {
   void close_listener();
   void finish_drain();
   void tick_shares(const std::shared_ptr<timer>& next);
+  void tick_revocations(other_nodes& others);
   io_loop& next_loop();
   std::vector<std::shared_ptr<session>> all_sessions();
 
@@ -142,13 +147,16 @@ class engine : public std::enable_shared_from_this<engine> {
   std::deque<io_loop> loops_;
   std::size_t next_loop_ = 0;  // these are used on the first loop only, once started
   std::optional<listener> acceptor_;
-  std::optional<timer> accept_pause_, drain_timer_;
+  std::optional<timer> accept_pause_, drain_timer_, revocations_timer_;
   std::atomic<bool> draining_ = false;
   bool stopped_ = false;   // by stop(), on its caller's thread
   bool stopping_ = false;  // on the first loop
   std::atomic<std::uint64_t> seed_;
   std::atomic<std::size_t> refusing_{0};
 
+  std::once_flag budgeted_began_to_wait_;
+  std::optional<query_pool> budgeted_waiting_;
+  std::atomic<bool> has_budgeted_waiting_{false};
   std::optional<query_pool> scans_{std::in_place, 1, std::chrono::milliseconds(settings.request_time_limit_ms)};
   std::once_flag began_to_wait_;
   std::optional<query_pool> waiting_;  // for queries that wait for other nodes; created on first use

@@ -303,21 +303,41 @@ void session::handle() {
 void session::look_up_session(const stored_session& key) {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
-  const auto go_on = [this](const auto& find) {
-    if (at_->facade.history().empty()) return answer_waiting(render(rejection::stopped("This node is starting; try again."), request_));
-    try {
-      request_.session_principal = find();
-    } catch (const std::exception& e) { return answer_waiting(failed(e)); }
-    apply_budget();
+  if (at_->missing_for_sessions().any()) return look_up_copied_session(key);
+  const auto fall_back = [this, key](const rejection& why) {
+    at_->shards.empty() ? answer_waiting(render(why, request_)) : look_up_copied_session(key);  // only another shard has a copy
   };
   if (at_->facade.queries_wait(at_->reads_of(key)))
     return at_->facade.fetch(
-        at_->settings.sessions->rows(), key.id, back_on_loop([this, key, go_on](const result<std::optional<stored_row>>& row) {
-          row ? go_on([&] { return at_->settings.sessions->principal_of(*at_, key, *row); }) : answer_waiting(render(row.why(), request_));
+        at_->settings.sessions->rows(), key.id, back_on_loop([this, key, fall_back](const result<std::optional<stored_row>>& row) {
+          row ? take_session(find_session([&] { return at_->settings.sessions->principal_of(*at_, key, *row); })) : fall_back(row.why());
         }));
-  at_->facade.await_linearizable_of(at_->reads_of(key), back_on_loop([this, key, go_on](const std::optional<rejection>& why) {
-                                      why ? answer_waiting(render(*why, request_)) : go_on([&] { return at_->principal_of(key); });
+  at_->facade.await_linearizable_of(at_->reads_of(key), back_on_loop([this, key, fall_back](const std::optional<rejection>& why) {
+                                      why ? fall_back(*why) : take_session(find_session([&] { return at_->principal_of(key); }));
                                     }));
+}
+
+// A revocation is acknowledged once the other shards have stored it, so the newest of their copies has it.
+void session::look_up_copied_session(const stored_session& key) {
+  const auto read_copies = [this, key](const result<shard_mask>& missing) {
+    if (!missing) return answer_waiting(render(missing.why(), request_));
+    if (request_.trusted_peer && payer_) set_payer(payer_without_credentials());  // the proxy's last client must not pay for this one
+    no_deadline();
+    const auto work = [this, key, without = *missing] { return find_session([&] { return at_->principal_of(key, without); }); };
+    start_off_loop(pool_for(false), work, [this](found_session found) { take_session(std::move(found)); });
+  };
+  at_->facade.await_available_shards(at_->reads_of(key), back_on_loop(read_copies));
+}
+
+session::found_session session::find_session(const std::function<principal_ptr()>& find) const {
+  if (at_->facade.history().empty()) return render(rejection::stopped("This node is starting; try again."), request_);
+  return guarded([&] { return found_session(find()); });
+}
+
+void session::take_session(found_session found) {
+  if (auto* const refusal = std::get_if<response>(&found)) return answer_waiting(std::move(*refusal));
+  request_.session_principal = std::get<principal_ptr>(std::move(found));
+  apply_budget();
 }
 
 void session::dispatch() {
@@ -377,7 +397,7 @@ void session::route_reader() {
   begin_waiting();
   no_deadline();  // the request stays as it is meanwhile
   const auto work = [this] { return find_route(); };
-  start_off_loop(engine_->pool_for(at_->facade), work, [this](action todo) { execute_action(std::move(todo)); });
+  start_off_loop(pool_for(false), work, [this](action todo) { execute_action(std::move(todo)); });
 }
 
 action session::find_route() const {
@@ -424,7 +444,7 @@ void session::on_answer(const command_response& answer) {
       at_->facade.queries_wait({collection_ref{false, plan_->command.context}, plan_->command.id})) {  // to say why, its row may be read
     no_deadline();
     const auto work = [this, answer] { return guarded([&] { return answered(*at_, request_, *plan_, answer); }); };
-    return off_loop(engine_->pool_for(at_->facade), work, [this](response r) { answer_waiting(std::move(r)); });
+    return off_loop(pool_for(false), work, [this](response r) { answer_waiting(std::move(r)); });
   }
   if (plan_->wait_s > 0)
     if (auto wait = wait_after(*at_, request_, *plan_, answer)) return await_result(std::move(*wait));

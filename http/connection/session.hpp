@@ -20,6 +20,7 @@
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "http/connection/engine.hpp"
 #include "http/connection/parser.hpp"
@@ -67,6 +68,10 @@ class session : public std::enable_shared_from_this<session> {
   void begin_request();
   void handle();
   void look_up_session(const stored_session& key);
+  void look_up_copied_session(const stored_session& key);
+  using found_session = std::variant<principal_ptr, response>;
+  found_session find_session(const std::function<principal_ptr()>& find) const;  // on any thread
+  void take_session(found_session found);
   void dispatch();
   bool reads_rows() const;
   void await_linearizable();
@@ -103,10 +108,11 @@ class session : public std::enable_shared_from_this<session> {
   bool try_enter_turn(const fair_shares::turn& t);
   void await_turn(const fair_shares::turn& t, std::function<void(fair_shares::refusal)> then);
   void leave_turn();
-  void post_in_turn(std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::refusal)> work);
+  void post_in_turn(query_pool& pool, std::optional<std::int64_t> wait_ms, std::function<void(fair_shares::refusal)> work);
   void report(budget exceeded);
   response over_budget(budget exceeded, std::int64_t retry_after_ms);
   query_pool& pool_for(bool is_scan) const;
+  processor_meter::work work_off_loop() const;
 
   /// Returns the result of `make`, or the error response for its exception.
   template <class Make>
@@ -131,25 +137,25 @@ class session : public std::enable_shared_from_this<session> {
   /// may capture `this`. `work` may read the request: the caller has set no_deadline(), so that the watchdog does not go on to the next.
   template <class Work, class Then>
   void off_loop(query_pool& pool, Work work, Then then) {
-    auto task = [who = payer_, finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
-      const processor_meter meter(who, processor_meter::work::lengthy);
+    auto task = [who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), work = std::move(work), then]() mutable {
+      const processor_meter meter(who, kind);
       finish([then, made = work()]() mutable { then(std::move(made)); });
     };
-    if (&pool != &*engine_->budgeted) return pool.post(std::move(task));
-    post_in_turn(std::nullopt, [task = std::move(task)](const fair_shares::refusal&) mutable { task(); });
+    if (!engine_->queue_before(pool)) return pool.post(std::move(task));
+    post_in_turn(pool, std::nullopt, [task = std::move(task)](const fair_shares::refusal&) mutable { task(); });
   }
   /// Like off_loop(), for the first work of a request. The request is refused if it would wait too long, or its client leaves meanwhile.
   template <class Work, class Then>
   void start_off_loop(query_pool& pool, Work work, Then then) {
-    auto task = [this, who = payer_, finish = on_loop_afterwards(), work = std::move(work), then](
+    auto task = [this, who = payer_, kind = work_off_loop(), finish = on_loop_afterwards(), work = std::move(work), then](
                     bool has_waited, const fair_shares::refusal& refused = {}) mutable {
       if (refused) return finish([this, refused] { answer_waiting(over_budget(budget::processor_ms, *refused)); });
       if (has_waited && socket_.peer()->has_gone()) return finish([this] { answer_waiting(render(caller_has_gone(), request_)); });
-      const processor_meter meter(who, processor_meter::work::lengthy);
+      const processor_meter meter(who, kind);
       finish([then, made = work()]() mutable { then(std::move(made)); });
     };
-    if (&pool == &*engine_->budgeted)
-      return post_in_turn(engine_->settings.request_time_limit_ms,
+    if (engine_->queue_before(pool))
+      return post_in_turn(pool, engine_->settings.request_time_limit_ms,
                           [task = std::move(task)](const fair_shares::refusal& refused) mutable { task(false, refused); });
     const bool queued = pool.try_post(std::move(task));
     if (!queued) answer_waiting(render(rejection::overloaded("Too many slow queries are waiting."), request_));
@@ -190,7 +196,7 @@ class session : public std::enable_shared_from_this<session> {
     bool ends = false;  // the reader may see nothing more
   };
   std::optional<stream_update> read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
-                                           const std::optional<stored_session>& stored) const;
+                                           const std::optional<stored_session>& stored, shard_mask missing) const;
   void stream_page(std::optional<stream_update> next_update);
   void send_heartbeat();
   void confirm_state();

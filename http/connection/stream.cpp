@@ -137,20 +137,21 @@ void session::read_stream() {
   if (stream_->plan.follow && (engine_->draining() || is_out())) return write_chunk(true);
   stream_->woken->store(false);
   auto query = stream_->plan.query;
-  const bool takes_time = (chooses(query) && stream_->behind) || at_->facade.queries_wait(reads_of(stream_->plan)) ||
+  const auto missing = stream_->stored ? at_->missing_for_sessions() : shard_mask();
+  const bool takes_time = (chooses(query) && stream_->behind) || at_->facade.queries_wait(reads_of(stream_->plan)) || missing.any() ||
                           (stream_->stored && at_->facade.queries_wait(at_->reads_of(*stream_->stored)));
   if (chooses(query)) query.scan_limit = takes_time ? looked_at_a_turn : looked_at_once;
-  if (!takes_time) return stream_page(read_update(query, stream_->plan.read_row, stream_->stored));
+  if (!takes_time) return stream_page(read_update(query, stream_->plan.read_row, stream_->stored, missing));
   no_deadline();
-  auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, stored = stream_->stored] {
-    return read_update(query, read_row, stored);
+  auto work = [this, query = std::move(query), read_row = stream_->plan.read_row, stored = stream_->stored, missing] {
+    return read_update(query, read_row, stored, missing);
   };
   off_loop(pool_for(false), std::move(work), [this](std::optional<stream_update> next_update) { stream_page(std::move(next_update)); });
 }
 
 // On any thread. Nothing: it failed, and was logged.
 std::optional<session::stream_update> session::read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
-                                                           const std::optional<stored_session>& stored) const {
+                                                           const std::optional<stored_session>& stored, shard_mask missing) const {
   try {
     stream_update next_update;
     if (read_row) {
@@ -160,7 +161,7 @@ std::optional<session::stream_update> session::read_update(const event_query& qu
     } else {
       next_update.page = at_->facade.events(query);
     }
-    if (stored && !at_->principal_of(*stored)) next_update.ends = true;  // last, so that what follows a revocation is not sent
+    if (stored && !at_->principal_of(*stored, missing)) next_update.ends = true;  // last, so that what follows a revocation is not sent
     return next_update;
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "an event stream failed", {{"what", e.what()}, {"trace", trace_id_text(request_.trace)}});
@@ -205,8 +206,13 @@ void session::confirm_state() {
     confirmed->store(why ? confirmation::refused : confirmation::given);
     wake_up();
   };
-  // A session may live in another shard.
-  at_->facade.await_linearizable_of(stream_->stored ? query_scope{} : reads_of(stream_->plan), std::move(go));
+  // A session may live in another shard, or be read from a copy.
+  const auto of_session = stream_->stored ? std::optional(at_->reads_of(*stream_->stored)) : std::nullopt;
+  at_->facade.await_linearizable_of(reads_of(stream_->plan), [&facade = at_->facade, of_session, go](const std::optional<rejection>& why) {
+    if (why || !of_session) return go(why);
+    facade.await_available_shards(*of_session,
+                                  [go](const result<shard_mask>& missing) { go(missing ? std::nullopt : std::optional(missing.why())); });
+  });
   stream_wait();
 }
 

@@ -23,7 +23,8 @@ struct stored_session {
 };
 
 /// Sessions that are aggregates of the served system. The server reads the aggregate for each request, linearizably, so no node accepts a
-/// session after its revocation was acknowledged (docs/adr/0059). Changes to these aggregates are audited. Called on any thread.
+/// session after its revocation was acknowledged (docs/adr/0059). Their context must be reference data: while its shards are unavailable,
+/// the server reads the newest copy. Changes to these aggregates are audited. Called on any thread.
 class session_store {
  public:
   virtual ~session_store() = default;

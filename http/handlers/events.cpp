@@ -50,6 +50,16 @@ std::uint64_t furthest_end(const system_facade& facade) {
   return end;
 }
 
+// Where the stream of a context, or of all, ends. Another microservice must not hold it back: that may be down since long ago.
+std::uint64_t end_of_stream(const system_facade& facade, std::optional<std::uint16_t> context) {
+  const auto shards = facade.shards();
+  if (shards.empty() || !context) return facade.next_offset();
+  const auto own = facade.system().contexts[*context].microservice.shards(static_cast<shard_id>(shards.size()));
+  auto end = std::numeric_limits<std::uint64_t>::max();
+  for (auto s = own.first; s < own.end(); ++s) end = std::min(end, shards[s]->next_offset() * shards.size() + s);
+  return end;
+}
+
 // Validates a subscriber's resume position: every event that it has seen must still exist.
 std::optional<problem> check_place(const system_facade& facade, const request& r, const place& from, std::uint64_t first_wanted) {
   const auto present = std::string(facade.history());
@@ -125,7 +135,7 @@ std::optional<problem> read_position(const system_facade& facade, const request&
   if (auto p = read_stream_form(r, target, plan)) return p;
   std::optional<problem> refused;
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
-    plan.query.from = facade.next_offset();
+    plan.query.from = end_of_stream(facade, plan.query.context);
     plan.sends_start_position = r.last_event_id.empty();
   } else if (text != nullptr) {
     const auto from = parse_place(*text);
@@ -341,9 +351,9 @@ action handle_aggregate_events(const site& s, const call_ptr& c, const resource_
   if (!may_read(s, *c, entry, id)) return render(no_such_resource(), c->r);
   stream_plan plan;
   plan.shows_principals = shows_principals(*c);
-  if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
   plan.query.context = entry.ref.index;
   plan.query.id = id;
+  if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
   // An archived aggregate still has its events. Only one that never recorded anything is 404.
   if (!s.facade.get(entry.ref, id)) {
     auto first = plan.query;

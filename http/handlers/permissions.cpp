@@ -15,15 +15,6 @@ namespace {
 
 problem roles_do_not_allow() { return not_allowed("Your roles do not allow this."); }
 
-std::optional<stored_row> row_for(const site& s, const request& r, const resource_entry& entry, std::uint64_t id) {
-  if (r.fetched) return *r.fetched;
-  if (r.missing_shards.none()) return s.facade.get(entry.ref, id);
-  // Only a list can be told which shards to read from a copy.
-  const auto found = s.facade.list(entry.ref, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = r.missing_shards});
-  if (!found) throw query_rejected(found.why());
-  return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
-}
-
 scope read_scope(const call& c, const resource_entry& entry) {
   return c.requester ? scope_of(*c.requester, *entry.declared, "read") : scope{true, {}};
 }
@@ -68,7 +59,7 @@ std::optional<problem> authorize_operator(const site& s, const request& r) {
 
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id) {
   if (read_scope(c, entry).nothing()) return std::nullopt;
-  auto row = row_for(s, c.r, entry, id);
+  auto row = c.r.fetched ? *c.r.fetched : s.row(entry.ref, id, c.r.missing_shards);
   if (row && !is_visible_to(s, c, entry, *row)) return std::nullopt;
   return row;
 }

@@ -32,9 +32,14 @@ problem not_among(const field_spec& field, const finder_declaration& finder) {
 
 // See context_builder::sets_time_zone. Throws query_rejected.
 std::string time_zone_of(const site& s, const request& r) {
+  auto missing = r.missing_shards;  // has only the shards of the rows. The zone is reference data, so a copy serves
+  for (std::size_t shard = 0; const auto* const facade : s.facade.shards()) {
+    if (facade->others() != nullptr && facade->others()->is_unavailable()) missing.set(shard);
+    ++shard;
+  }
   for (const auto& context : s.facade.system().contexts) {
     if (!context.time_zone_field) continue;
-    const auto first = s.facade.list({false, context.index}, {.limit = 1, .sort = {}, .without_shards = r.missing_shards});
+    const auto first = s.facade.list({false, context.index}, {.limit = 1, .sort = {}, .without_shards = missing});
     if (!first) throw query_rejected(first.why());
     if (first->rows.empty()) break;
     const auto zone = context.state->fields[*context.time_zone_field].get(first->rows.front().row.data());

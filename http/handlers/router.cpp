@@ -158,8 +158,28 @@ bool site::is_webhook(const request& r) const noexcept {
   return std::ranges::any_of(table.webhooks(), [&](const auto& entry) { return entry.declared->path == r.path().substr(prefix.size()); });
 }
 
-principal_ptr site::principal_of(const stored_session& session) const {
-  return settings.sessions->principal_of(*this, session, facade.get(settings.sessions->rows(), session.id));
+principal_ptr site::principal_of(const stored_session& session, shard_mask missing) const {
+  return settings.sessions->principal_of(*this, session, row(settings.sessions->rows(), session.id, missing));
+}
+
+shard_mask site::missing_for_sessions() const {
+  const auto all = facade.shards();
+  shard_mask missing;
+  bool has_sessions = false;
+  for (shard_id shard = 0; shard < all.size(); ++shard) {
+    if (all[shard]->others() == nullptr || !all[shard]->others()->is_unavailable()) continue;
+    missing.set(shard);
+    has_sessions = has_sessions || shards_of(facade.system(), settings.sessions->rows(), static_cast<shard_id>(all.size())).contains(shard);
+  }
+  return has_sessions ? missing : shard_mask();
+}
+
+std::optional<stored_row> site::row(collection_ref from, std::uint64_t id, shard_mask missing) const {
+  if (missing.none()) return facade.get(from, id);
+  // Only a list can be told which shards to read from a copy.
+  const auto found = facade.list(from, {.limit = 1, .sort = {{{}, false}}, .after = {{id - 1}}, .without_shards = missing});
+  if (!found) throw query_rejected(found.why());
+  return !found->rows.empty() && found->rows.front().id == id ? std::optional(found->rows.front()) : std::nullopt;
 }
 
 // What needs no identity is answered also while the session's shard is unavailable.

@@ -158,8 +158,12 @@ struct site {
   bool is_webhook(const request& r) const noexcept;
   /// The session that has to be looked up before the request is routed.
   std::optional<stored_session> stored_session_in(const request& r) const;
-  /// As far as this node knows; null: the session has ended. Blocks and throws as query_port::get does.
-  principal_ptr principal_of(const stored_session& session) const;
+  /// As far as this node knows; null: the session has ended. Blocks and throws as row() does.
+  principal_ptr principal_of(const stored_session& session, shard_mask missing = {}) const;
+  /// The shards that are known to be unavailable, if one of them has sessions. Otherwise none.
+  shard_mask missing_for_sessions() const;
+  /// Reference data of the `missing` shards are read from their newest copy. Blocks and throws as query_port::get does.
+  std::optional<stored_row> row(collection_ref from, std::uint64_t id, shard_mask missing) const;
   /// The base URL of links, as this client sees the system.
   std::string base(const request& r) const { return base_url(r, prefix); }
   /// The same without scheme and host.

@@ -6,6 +6,7 @@
 #include "http/access/issuer.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/handlers/revoked_tokens.hpp"
 #include "http/identity/principal.hpp"
 #include "http/identity/tokens.hpp"
 
@@ -71,14 +72,19 @@ action sign_in(const site& s, const request& r) {
   return answer;
 }
 
-response sign_out(const site& s, const request& r) {
+// API keys belong to programs, and stay valid.
+action sign_out(const site& s, const request& r) {
   response answer{204, {}, {}, end_session(s.base_path(r))};
   const auto token = cookie_value(r, session_cookie);
   if (token.empty() || !s.auth.asks()) return answer;
   const auto admitted = s.auth.admit(token, r.now);
   if (const auto* const requester = std::get_if<principal_ptr>(&admitted)) answer.signed_in_or_out = identity::name_of(**requester);
-  s.auth.sign_out(token, r.now);
-  return answer;
+  auto revoked = s.auth.tokens() ? s.auth.tokens()->revoke(std::string(token), r.now.ms / 1000) : std::string();
+  auto* const others = s.facade.others();
+  if (revoked.empty() || others == nullptr) return answer;
+  return operation_plan{[others, revoked = std::move(revoked), answer](const std::function<void(make_response)>& done) {
+    send_revoked_tokens(*others, revoked, [done, answer] { done([answer](const request&) { return answer; }); });
+  }};
 }
 
 constexpr std::string_view callback = "/session/callback";

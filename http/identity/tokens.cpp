@@ -76,6 +76,8 @@ std::optional<token_parts> parts_of(std::string_view token) {
 // A signature may have several encodings, but the signed text has only one.
 std::string_view signed_text(std::string_view token) { return token.substr(0, token.rfind('.')); }
 
+std::string revocation_line(const std::string& digest, std::int64_t until_s) { return digest + ' ' + std::to_string(until_s) + '\n'; }
+
 using edwards_ptr = std::unique_ptr<EVP_PKEY, c_deleter<EVP_PKEY_free>>;
 
 // cjose does not know these keys (RFC 8037).
@@ -172,7 +174,7 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
   {
     const std::lock_guard lock(mutex_);
     known = keys_;
-    if (const auto seen = seen_.find(token); seen != seen_.end()) v.requester = seen->second;
+    if (const auto seen = seen_.find(token); seen != seen_.end()) v.requester = seen->second.requester;
   }
   const bool is_new = v.requester == nullptr;
   if (is_new) v = check(token, *known, settings_.audience);
@@ -182,8 +184,8 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
   const std::lock_guard lock(mutex_);
   if (revoked_.has(signed_text(token))) return {nullptr, "The token was revoked when its user signed out."};
   if (seen_.size() >= seen_max)  // only a part, or all users would have to be verified again at once
-    std::erase_if(seen_, [&, n = 0](const auto& s) mutable { return s.second->until_s <= now_s || ++n % 8 == 0; });
-  if (keys_ == known) seen_.emplace(token, v.requester);
+    std::erase_if(seen_, [&, n = 0](const auto& s) mutable { return s.second.requester->until_s <= now_s || ++n % 8 == 0; });
+  if (keys_ == known) seen_.emplace(token, seen_token{v.requester, digest_of(signed_text(token))});
   return v;
 }
 
@@ -199,13 +201,20 @@ verdict token_verifier::verify_id_token(const std::string& token, const std::str
   return v;
 }
 
-void token_verifier::revoke(const std::string& token, std::int64_t now_s) {
+std::string token_verifier::revoke(const std::string& token, std::int64_t now_s) {
   const auto v = verify_credential(token, now_s);
-  if (!v.requester) return;
-  const auto what = signed_text(token);
+  if (!v.requester) return {};
+  const auto digest = digest_of(signed_text(token));
   const std::lock_guard lock(mutex_);
-  revoked_.add(what, v.requester->until_s, now_s);
-  std::erase_if(seen_, [&](const auto& s) { return signed_text(s.first) == what; });
+  revoked_.add(signed_text(token), v.requester->until_s, now_s);
+  std::erase_if(seen_, [&](const auto& s) { return s.second.digest == digest; });
+  return revocation_line(digest, v.requester->until_s);
+}
+
+void token_verifier::add_revocations(std::string_view lines, std::int64_t now_s) {
+  const std::lock_guard lock(mutex_);
+  if (const auto added = revoked_.add_lines(lines, now_s); !added.empty())
+    std::erase_if(seen_, [&](const auto& s) { return added.contains(s.second.digest); });
 }
 
 std::string token_verifier::validity_error(const principal& p, std::int64_t now_s) const {
@@ -251,6 +260,41 @@ bool revocation_list::has(std::string_view text) const {
   const auto digest = digest_of(text);
   const std::lock_guard lock(mutex_);
   return until_s_.contains(digest);
+}
+
+std::string revocation_list::lines(std::int64_t now_s) const {
+  std::string all;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [digest, until_s] : until_s_)
+    if (until_s > now_s) all += revocation_line(digest, until_s);
+  return all;
+}
+
+std::string revocation_list::digest(std::int64_t now_s) const {
+  std::uint64_t sum = 0;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [digest, until_s] : until_s_) {
+    std::uint64_t part = 0;
+    std::from_chars(digest.data(), digest.data() + 2 * sizeof part, part, 16);
+    if (until_s > now_s) sum += part;
+  }
+  return std::to_string(sum);
+}
+
+std::unordered_set<std::string> revocation_list::add_lines(std::string_view lines, std::int64_t now_s) {
+  constexpr std::size_t digits = 64;
+  const auto rank = [](const auto& e) { return std::pair(e.second, std::string_view(e.first)); };
+  std::unordered_set<std::string> added;
+  const std::lock_guard lock(mutex_);
+  for (auto end = lines.find('\n'); end != std::string_view::npos && end > digits; lines.remove_prefix(end + 1), end = lines.find('\n')) {
+    std::int64_t until_s = 0;
+    if (std::from_chars(lines.data() + digits + 1, lines.data() + end, until_s).ec != std::errc{}) break;
+    const std::string digest(lines.substr(0, digits));
+    if (until_s <= now_s || !until_s_.emplace(digest, until_s).second) continue;
+    added.insert(digest);
+    if (until_s_.size() > entries_max) until_s_.erase(std::ranges::min_element(until_s_, {}, rank));
+  }
+  return added;
 }
 
 sign_in_attempt::sign_in_attempt(std::string_view secret, std::int64_t until_s, std::string_view then)

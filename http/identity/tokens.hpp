@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "http/identity/principal.hpp"
@@ -26,6 +27,14 @@ class revocation_list {
   /// Returns false if it was already listed.
   bool add(std::string_view text, std::int64_t until_s, std::int64_t now_s);
   bool has(std::string_view text) const;
+
+  // For other nodes. These leave out what has expired.
+  /// A line for each entry: its digest, a space, and its expiry in seconds.
+  std::string lines(std::int64_t now_s) const;
+  /// Equal for equal entries.
+  std::string digest(std::int64_t now_s) const;
+  /// Returns the digests that are new. Stops at a malformed line. Full lists converge to the entries that expire last.
+  std::unordered_set<std::string> add_lines(std::string_view lines, std::int64_t now_s);
 
  private:
   mutable std::mutex mutex_;
@@ -49,8 +58,11 @@ class token_verifier {
   verdict verify_credential(const std::string& token, std::int64_t now_s) const;
   /// Verifies the ID token of a sign-in against the client id and nonce. Thread-safe.
   verdict verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce, std::int64_t now_s) const;
-  /// Revokes a token at sign-out, in all its encodings. Ignores an invalid token. Thread-safe.
-  void revoke(const std::string& token, std::int64_t now_s);
+  /// Revokes a token at sign-out, in all its encodings. Returns its line for other nodes, or nothing for an invalid token. Thread-safe.
+  std::string revoke(const std::string& token, std::int64_t now_s);
+  /// As revocation_list::add_lines. Thread-safe.
+  void add_revocations(std::string_view lines, std::int64_t now_s);
+  const revocation_list& revoked() const noexcept { return revoked_; }
 
  private:
   struct key;
@@ -65,7 +77,11 @@ class token_verifier {
   const token_settings settings_;
   mutable std::mutex mutex_;
   std::shared_ptr<const keys> keys_;
-  mutable std::unordered_map<std::string, std::shared_ptr<const principal>> seen_;  ///< by their tokens; none of them has ended
+  struct seen_token {
+    std::shared_ptr<const principal> requester;
+    std::string digest;  ///< as revoked_ would have it
+  };
+  mutable std::unordered_map<std::string, seen_token> seen_;  ///< by their tokens; none of them has ended
   revocation_list revoked_;
 };
 

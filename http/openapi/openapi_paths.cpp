@@ -529,7 +529,7 @@ void add_session(json& document) {
   const auto token = open_object({{"token", matching("^[ \\t\\r\\n]*[!-~]+[ \\t\\r\\n]*$")}});
   add("/session", "get", "Get the browser's session", session, {}, json::array());
   add("/session", "post", "Sign in with a token", session, {401, 403, 409, 415, 422, 504}, from_page, body_of(as_json(token)));
-  add("/session", "delete", "Sign out", {{"204", answer("This node no longer accepts the token.")}}, {403, 504}, from_page);
+  add("/session", "delete", "Sign out", {{"204", answer("The token is no longer accepted.")}}, {403, 504}, from_page);
 
   json redirect = {{"302", answer("Redirects the browser.")}};
   redirect["302"]["headers"]["Location"] = described({{"schema", formatted("uri-reference")}}, "The redirect target.");

@@ -115,6 +115,7 @@ void declare(system_builder& system, const std::vector<std::string>& roles) {
       .handles<invite_device, sign_in_device, revoke_device, expire_device_link, revoke_owner_link, revoke_restored_device>()
       .handles<note_device_use, check_idle_device, expire_idle_device>()
       .records<device_invited, device_signed_in, device_seen, device_revoked>()
+      .is_reference_data()  // so that the other microservices know the devices while this one is down
       .on_create<invite_device>()
       .on_remove<revoke_device>()
       .finder_among(status_finder, &device::status, {"Invited", "Active"})

@@ -65,7 +65,7 @@ std::vector<std::string> adapters_of(std::span<const system_declaration> systems
 class notifications_module final : public node_module {
  public:
   void bind_settings(const config::binder& bind, config::node_settings& node, std::span<const system_declaration> systems) override {
-    bind(adapter_, "notify.adapter", config::choice_of(adapters_of(systems)),
+    bind(adapter_, "notify.adapter", config::compared(config::choice_of(adapters_of(systems))),
          "Delivery channel for notifications: the log, a JSON POST to notify.webhookUrl, e-mail through notify.smtp.url, or the named "
          "external service. Systems without that service use the log.");
     bind.require(missing_setting);

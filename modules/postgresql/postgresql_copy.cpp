@@ -471,6 +471,7 @@ constexpr auto events_columns =
 constexpr auto mark = "made by crema, and replaced by it";
 
 // Of names that each shard has for itself; empty where there is one.
+// FROZEN: the schema of the only shard has no number.
 std::string of_shard(shard_position in) { return in.shards == 1 ? "" : "shard_" + std::to_string(in.shard) + "_"; }
 
 // bytea, as PostgreSQL writes and reads it.

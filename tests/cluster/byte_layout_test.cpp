@@ -11,6 +11,7 @@
 #include "cluster/host/state_comparison.hpp"
 #include "cluster/replica.hpp"
 #include "cluster/transport/frame.hpp"
+#include "cluster/transport/settings_comparison.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/write_set.hpp"
@@ -46,6 +47,8 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7, "f", 9},
               "01 0163 0173 016e 0174 01 ac02 0700000000000000 0166 09");
   check_bytes(welcome{"n", 7, 9}, "016e 0700000000000000 09");
+  check_bytes(welcome{"n", 7, 9, encode(announced_settings{3, {{"a", "b", "c", "d", openness::opened}}})},
+              "016e 0700000000000000 09 03 01 0161 0162 0163 0164 02");
   check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}},
               "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163");
   check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 0173 ac02");

@@ -45,6 +45,15 @@ TEST_CASE("cluster status: a healthy cluster has a leader and no problems") {
   CHECK(n3.at("behind") == 0);
 }
 
+TEST_CASE("cluster status: settings that differ are named while the node is connected") {
+  auto v = three_nodes();
+  const std::string difference = "node.timeZone is 'UTC' on n1, but 'Asia/Seoul' on n3.";
+  v.peer_connections["n3"].differences = {difference};
+  CHECK(problems(v) == strings{difference});
+  v.peer_connections["n3"].up = false;
+  CHECK(std::ranges::count(problems(v), difference) == 0);
+}
+
 TEST_CASE("cluster status: the effect of a further loss is reported before the lost node") {
   auto v = three_nodes();
   v.peer_connections["n3"].up = false;

@@ -25,30 +25,39 @@ struct three_nodes {
   };
 
   three_nodes() {
-    for (const std::string name : {"n1", "n2", "n3"}) {
-      node_requests::parts p{time, 1, name, [this] { return leader; }, {}, {}};
-      p.reachable = [this, name] {
-        std::vector<std::string> others;
-        for (const auto& [other, there] : nodes)
-          if (other != name && other != cut_off) others.push_back(other);
-        return others;
-      };
-      p.send = [this, name](const std::string& to, std::string message) {
-        if (to != cut_off) under_way.push_back({name, to, std::move(message)});
-        return to != cut_off;
-      };
-      nodes[name] = std::make_shared<node_requests>(std::move(p));
-      nodes[name]->answer_by([name](const node_request& r, const std::function<void(node_response)>& done) {
-        done({200, "application/json", "", name + " did " + r.method + " " + r.target + r.body});
-      });
-    }
+    for (const std::string name : {"n1", "n2", "n3"}) start(name);
+  }
+  void start(const std::string& name) {
+    node_requests::parts p{time, 1000 * ++starts, name, [this] { return leader; }, {}, {}};
+    p.reachable = [this, name] {
+      std::vector<std::string> others;
+      for (const auto& [other, there] : nodes)
+        if (other != name && other != cut_off) others.push_back(other);
+      return others;
+    };
+    p.send = [this, name](const std::string& to, std::string message) {
+      if (to != cut_off) under_way.push_back({name, to, std::move(message)});
+      return to != cut_off;
+    };
+    nodes[name] = std::make_shared<node_requests>(std::move(p));
+    nodes[name]->answer_by([this, name](const node_request& r, const std::function<void(node_response)>& done) {
+      ++handled;
+      done({200, "application/json", "", name + " did " + r.method + " " + r.target + r.body});
+    });
+  }
+  void deliver_one() {
+    const auto m = std::move(under_way.front());
+    under_way.pop_front();
+    nodes.at(m.to)->receive(m.from, m.message);
+  }
+  /// After this, the next change of "n1" needs one message to "n2".
+  void exchange_sessions() {
+    (void)ask_leader("n1");
+    deliver();
+    handled = 0;
   }
   void deliver() {
-    while (!under_way.empty()) {
-      const auto m = std::move(under_way.front());
-      under_way.pop_front();
-      nodes.at(m.to)->receive(m.from, m.message);
-    }
+    while (!under_way.empty()) deliver_one();
   }
   std::shared_ptr<told> ask_leader(const std::string& at, const std::string& method = "POST") {
     const auto t = std::make_shared<told>();
@@ -67,6 +76,8 @@ struct three_nodes {
   }
 
   hand_clock time;
+  std::uint64_t starts = 0;
+  int handled = 0;
   std::string leader = "n2", cut_off;
   std::deque<sent> under_way;
   std::map<std::string, std::shared_ptr<node_requests>> nodes;
@@ -105,6 +116,7 @@ TEST_CASE("node requests: given no response, then the caller gets an error with 
     CHECK(t->refused.starts_with("Only the leader has this information, and no leader"));
   }
   SECTION("its link goes down") {
+    all.exchange_sessions();
     const auto t = all.ask_leader("n1");
     all.nodes["n1"]->lose("n3");
     CHECK(t->times == 0);
@@ -126,6 +138,7 @@ TEST_CASE("node requests: given no response, then the caller gets an error with 
 
 TEST_CASE("node requests: given a lost leader, then read-only requests go to the next leader, which may be the local node") {
   three_nodes all;
+  all.exchange_sessions();
   const auto read = all.ask_leader("n1", "GET"), written = all.ask_leader("n1", "POST");
   const auto next = GENERATE(std::string("n3"), std::string("n1"));
   SECTION("its link goes down") {
@@ -144,6 +157,86 @@ TEST_CASE("node requests: given a lost leader, then read-only requests go to the
   REQUIRE(read->answer);
   CHECK(read->answer->body == next + " did GET /x!");
   CHECK(written->times == 1);
+}
+
+TEST_CASE("node requests: given a lost message, then the request is sent again, and a change is carried out once") {
+  three_nodes all;
+  const auto [method, messages] = GENERATE(std::pair<std::string, int>("POST", 4), std::pair<std::string, int>("GET", 2));
+  const auto t = all.ask_leader("n1", method);
+  for (auto before = GENERATE_COPY(range(0, +messages)); before > 0; --before) all.deliver_one();
+  REQUIRE(all.under_way.size() == 1);
+  all.under_way.clear();
+  all.pass(500);
+  all.deliver();
+  REQUIRE(t->answer);
+  CHECK(t->answer->body == "n2 did " + method + " /x!");
+  CHECK(t->times == 1);
+  if (method == "POST") CHECK(all.handled == 1);
+}
+
+TEST_CASE("node requests: given a slow leader, then it ignores the copies of a request") {
+  three_nodes all;
+  std::vector<std::function<void(node_response)>> begun;
+  all.nodes["n2"]->answer_by([&](const node_request&, std::function<void(node_response)> done) { begun.push_back(std::move(done)); });
+  const auto t = all.ask_leader("n1", GENERATE("POST", "GET"));
+  for (int i = 0; i < 20; ++i) {
+    all.deliver();
+    all.pass(500);
+  }
+  REQUIRE(begun.size() == 1);
+  begun.front()({204, "", "", ""});
+  all.deliver();
+  CHECK(t->answer);
+  CHECK(begun.size() == 1);
+}
+
+TEST_CASE("node requests: given a change whose answer is lost, then no other process carries it out") {
+  three_nodes all;
+  all.exchange_sessions();
+  const auto t = all.ask_leader("n1");
+  all.deliver_one();
+  all.under_way.clear();
+  const bool restarts = GENERATE(false, true);
+  if (restarts) all.start("n2");
+  all.leader = GENERATE("n2", "n3", "");
+  all.cut_off = "n2";  // a copy that cannot be sent proves nothing about the first
+  all.pass(5'000);
+  all.cut_off.clear();
+  all.pass(500);
+  all.deliver();
+  CHECK(all.handled == 1);
+  CHECK(t->times == 1);
+  CHECK((restarts ? t->refused.starts_with("The node 'n2' did not answer") : t->answer.has_value()));
+}
+
+TEST_CASE("node requests: given a change that a node has refused, then it refuses a late copy too, also as the leader") {
+  three_nodes all;
+  all.exchange_sessions();
+  const auto t = all.ask_leader("n1");
+  const auto copy = all.under_way.front();
+  all.leader.clear();
+  all.deliver();
+  all.pass(5'000);
+  CHECK(t->refused.starts_with("Only the leader has this information, and no leader"));
+  all.leader = "n2";
+  all.under_way.push_back(copy);
+  all.deliver();
+  CHECK(all.handled == 0);
+}
+
+TEST_CASE("node requests: given a silent former leader, then what it cannot have changed goes to the next one") {
+  three_nodes all;
+  const auto t = all.ask_leader("n1", GENERATE("POST", "GET"));
+  const auto late = all.under_way.front();
+  all.under_way.clear();
+  all.leader = "n3";
+  all.pass(500);
+  all.deliver();
+  REQUIRE(t->answer);
+  CHECK(t->answer->body.starts_with("n3 did"));
+  all.under_way.push_back(late);
+  all.deliver();
+  CHECK(all.handled == 1);
 }
 
 TEST_CASE("node requests: given a request to all nodes, then nodes that time out are omitted") {

@@ -32,6 +32,7 @@ std::string another_value(const declaration& d, const setting& present) {
   if (const auto* b = std::get_if<bool>(&present)) return *b ? "false" : "true";
   if (const auto* n = std::get_if<std::int64_t>(&present)) return std::to_string(*n < d.max ? *n + 1 : *n - 1);
   if (d.type == kind::choice) return d.choices.at(1);
+  if (d.name == "cluster.allowOpen") return "sign-in";
   for (const std::string text : {"blue", "team=5", "10.0.0.1", "localhost:81", "https://other.example", "postgresql://db/shop",
                                  "Asia/Seoul", "KRW", "DE", "smtp://mail", "cafe@example.com"})
     if (!d.accepts || d.accepts(text)) return text;

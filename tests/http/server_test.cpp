@@ -6,10 +6,14 @@
 
 #include <array>
 #include <catch2/catch.hpp>
+#include <deque>
 #include <future>
 #include <set>
 
+#include "core/declaration/permissions.hpp"
+#include "http/identity/development_tokens.hpp"
 #include "http/server.hpp"
+#include "testkit/disk/temporary_directory.hpp"
 #include "tests/http/fake_service.hpp"
 
 namespace crema::http::server_test {
@@ -821,6 +825,47 @@ TEST_CASE("server: given remote_query_threads queries that wait for other nodes,
   CHECK(pages.threads() == 2);
   pages.release(2);
   for (auto* const c : {&first, &second, &one_more}) CHECK(c->until("HTTP/1.1 200"));
+}
+
+TEST_CASE("server: given a customer's lists that wait for other nodes, then four are read at a time, and staff do not wait") {
+  remote_pages pages;
+  const tests::temporary_directory keys;
+  const auto as = [&](const std::string& role, const std::string& name) {
+    const auto now_s = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
+    return "Authorization: Bearer " + identity::make_development_token(keys.path, {{role}, {{"sub", name}}, now_s, now_s + 600}) + "\r\n";
+  };
+  const auto flooder = as("customer", "kim"), manager = as("manager", "boss");
+  running s;
+  set_permissions(s.facade.declared, R"({"cups": [{"role": "customer", "may": ["read"]}]})");
+  s.settings.tokens.keys_file = keys.path / "tokens.json";
+  s.settings.threads = 1;
+  s.settings.remote_query_threads = 2;
+  s.settings.request_read_timeout_ms = s.settings.request_time_limit_ms = 60'000;
+  s.facade.lags = s.facade.is_remote = true;
+  s.facade.on_list = [&pages] { pages.wait_for_other_node(); };
+  const auto port = s.start();
+  client probe(port);
+  // After two more probes, the one io thread has passed on the queries that it has read.
+  int probes = 0;
+  const auto await_queued = [&](int queries) {
+    for (int more = 2; more > 0; more -= s.facade.awaited >= queries ? 1 : 0) {
+      probe.send(get("/actuator/health/liveness", manager));
+      REQUIRE(probe.until("HTTP/1.1 200", ++probes));
+    }
+  };
+  constexpr int flood = 8;
+  std::deque<client> lists;
+  for (int i = 0; i < flood; ++i) lists.emplace_back(port).send(get("/cups", flooder));
+  await_queued(flood);
+  REQUIRE(pages.begun(4) == 4);
+
+  const auto search = [](const std::string& who) { return get("/cups/search/findByPhoneNumber?phoneNumber=010", who); };
+  client staff(port);
+  staff.send(search(manager));
+  CHECK(staff.until("HTTP/1.1 200"));
+
+  pages.release(flood);
+  for (auto& c : lists) CHECK(c.until("HTTP/1.1 200"));
 }
 
 TEST_CASE("server: a change and a read with Prefer: wait are answered when the resource is no longer pending") {

@@ -533,7 +533,7 @@ restore_report restore(const data_source& from, const data_target& to, const sys
   for (auto& shard : into)
     if (auto failure = shard.finish()) view_failure = std::move(failure);
   for (shard_id s = 0; s < shards; ++s) records.write_notes(*to[s], s, now);
-  if (shards > 1) {
+  if (shards > 1) {  // the only shard has every number and all reference data
     shard_map::write_list(to, system);
     copy_reference_parts(to, system);
   }

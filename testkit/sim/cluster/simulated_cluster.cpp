@@ -270,11 +270,10 @@ std::string simulated_cluster::why_not_converged(shard_id shard) {
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);
     const auto name = name_of_node(m.index);
-    const auto own = host.view();
     const bool is_placed = std::ranges::count(placed, name) > 0;
     if (is_placed && !(view.is_voter(name) && host.has_replica())) return name + " does not vote";
     if (!is_placed && host.state().read()->get(storage::table::meta, "format")) return name + " keeps a replica without a place";
-    if (own.applied != view.applied) return name + " is behind";
+    if (host.applied() != view.applied) return name + " is behind";
   }
   return view.who.voters.size() == placed.size() && view.who == cluster::members{view.who.voters} ? "" : "it has too many members";
 }

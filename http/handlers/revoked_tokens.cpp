@@ -1,0 +1,34 @@
+#include "http/handlers/revoked_tokens.hpp"
+
+#include <utility>
+
+namespace crema::http {
+
+namespace {
+
+// FROZEN. It is no path, so no client's request has it.
+constexpr const char* revoked_tokens_target = "revoked-tokens";
+
+}  // namespace
+
+void send_revoked_tokens(other_nodes& others, std::string revocations, std::function<void()> done) {
+  others.ask_all({"POST", revoked_tokens_target, std::move(revocations), {}},
+                 [done = std::move(done)](const auto& /*answers*/) { done(); });
+}
+
+void fetch_revoked_tokens(other_nodes& others, const std::shared_ptr<identity::token_verifier>& tokens, std::int64_t now_s) {
+  others.ask_all({"GET", revoked_tokens_target, tokens->revoked().digest(now_s), {}},
+                 [tokens, now_s](const std::vector<node_response>& answers) {
+                   for (const auto& a : answers)
+                     if (a.status == 200) tokens->add_revocations(a.body, now_s);
+                 });
+}
+
+std::optional<node_response> answer_revoked_tokens(const node_request& asked, identity::token_verifier* tokens, std::int64_t now_s) {
+  if (asked.target != revoked_tokens_target) return std::nullopt;
+  if (tokens != nullptr && asked.method == "POST") tokens->add_revocations(asked.body, now_s);
+  if (tokens == nullptr || asked.method == "POST" || asked.body == tokens->revoked().digest(now_s)) return node_response{204, {}, {}, {}};
+  return node_response{200, {}, {}, tokens->revoked().lines(now_s)};
+}
+
+}  // namespace crema::http
