@@ -12,6 +12,20 @@ import pytest
 _pytest.runner._update_current_test_var = lambda item, when: None
 
 
+def pytest_addoption(parser):
+    parser.addoption("--layout", choices=["process", "cluster", "microservices"], default="process",
+                     help="what a test's node is (tests/support/layouts.py); choose the tests with -m every_layout")
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "every_layout: the nightly run repeats it with a cluster with shards, and with microservices")
+
+
+@pytest.fixture(scope="session")
+def layout(request):
+    return request.config.getoption("--layout")
+
+
 def pytest_collection_modifyitems(config, items):
     """Leaves out the nightly tests when test.sh asks for it. A manual run includes them."""
     if not os.environ.get("CREMA_SKIP_NIGHTLY"):

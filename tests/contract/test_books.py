@@ -13,6 +13,7 @@ def drinks_of(node):
     return next(book for book in node.get("/actuator/books").json()["books"] if book["name"] == "drinks")
 
 
+@pytest.mark.every_layout
 def test_orders_that_stand_have_all_that_belongs_to_them(make_node):
     node = make_node()
     first = place(node, amt=1000)

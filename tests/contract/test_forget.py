@@ -10,7 +10,7 @@ import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
 from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, total, wait_until
-from erasure import SMALL_FILES, answers_with, files_with, forget
+from erasure import SMALL_FILES, answers_with, files_of_nodes_with, files_with, forget
 
 HIS, OTHERS = "01098765432", "01011112222"
 HIS_DIGITS = HIS[3:]
@@ -34,20 +34,23 @@ def with_orders(make_node):
     return node
 
 
+@pytest.mark.every_layout
 def test_no_file_and_no_answer_has_the_number_and_his_orders_still_work(with_orders):
     node = with_orders.restart()  # fills the data file
-    assert files_with(node.data, HIS_DIGITS) >= {"data.mdb", "data.mdb, unpacked", "log/0000000000000001.log, unpacked", "logs/crema.log"}
-    assert answers_with(node, HIS_DIGITS) >= {"/orders/1", "/drinks/1/events", "/sales", "/events"}
+    his = mypages(node, HIS)[0]["orderId"]
+    packed = set() if node.peers else {"data.mdb, unpacked", "log/0000000000000001.log, unpacked"}  # a shard may have too little to pack
+    assert files_of_nodes_with(node, HIS_DIGITS) >= {"data.mdb", "logs/crema.log", *packed}
+    assert answers_with(node, HIS_DIGITS) >= {f"/orders/{his}", f"/drinks/{his}/events", "/sales", "/events"}
     offsets = [event["offset"] for event in all_events(node)]
     forget(node, "phoneNumber=+82 10-9876-5432")
     wait_until(lambda: len(all_events(node, type="PersonForgotten")) == 7, what="events for his orders, payments, drinks and sale")
     assert [event["offset"] for event in all_events(node)][:-7] == offsets
 
-    assert set_status(node, "/orders/1", "OrderCanceled").ok
+    assert set_status(node, f"/orders/{his}", "OrderCanceled").ok
     wait_until(lambda: [sale["sumAmt"] for _, sale in all_rows(node, "sales")] == [1000, 1000], what="the sale without what he canceled")
     books_balance(node)
-    assert not files_with(node.data, HIS_DIGITS) and not answers_with(node, HIS_DIGITS)
-    assert files_with(node.data, OTHERS) >= {"data.mdb", "logs/crema.log"}
+    assert not files_of_nodes_with(node, HIS_DIGITS) and not answers_with(node, HIS_DIGITS)
+    assert files_of_nodes_with(node, OTHERS) >= {"data.mdb", "logs/crema.log"}
     place(node, HIS)  # he can return as a new customer
     wait_until(lambda: len(mypages(node, HIS)) == 1, what="his new page")
     node.stop()
@@ -108,14 +111,15 @@ def test_others_order_meanwhile(with_orders):
     assert not files_with(with_orders.data, HIS_DIGITS)
 
 
+@pytest.mark.every_layout
 def test_a_customer_is_forgotten_and_a_food_of_the_same_name_stays(make_node):
     node = make_node(system="breakfast")
-    assert node.post("/customers", json={"name": "Kiwi", "phone": HIS, "address": "Seoul", "age": 30}).ok
-    assert node.post("/foodCatalogs", json={"name": "Kiwi", "stock": 1, "price": 1}).ok
+    customer = node.post("/customers", json={"name": "Kiwi", "phone": HIS, "address": "Seoul", "age": 30}).headers["Location"]
+    food = node.post("/foodCatalogs", json={"name": "Kiwi", "stock": 1, "price": 1}).headers["Location"]
     forget(node, "name=Kiwi")
-    kiwi = node.get("/customers/1").json()
+    kiwi = node.get(customer).json()
     assert (kiwi["name"][:10], kiwi["phone"], kiwi["address"], kiwi["age"]) == ("forgotten-", None, None, None)
-    assert node.get("/foodCatalogs/1").json()["name"] == "Kiwi"
+    assert node.get(food).json()["name"] == "Kiwi"
 
 
 def test_a_restore_of_an_older_backup_forgets_him_again(with_orders, tmp_path):
@@ -158,6 +162,7 @@ def test_a_cluster_loses_its_leader_in_the_middle_and_waits_for_its_files(tmp_pa
     assert not files_with(tmp_path / "restored", HIS_DIGITS)
 
 
+@pytest.mark.every_layout
 def test_the_command_says_when_nobody_is_found(make_node):
     node = make_node(SMALL_FILES)
     for subject, why in ((f"phoneNumber={HIS}", "No data matches"), ("qty=2", "phoneNumber=TEXT")):
@@ -165,4 +170,4 @@ def test_the_command_says_when_nobody_is_found(make_node):
         assert said.returncode == 1 and why in said.stderr, said.stderr
     assert "complete" in run("forget", "--list", "--url", node.base).stdout
     assert node.post("/actuator/erasures", json={"subjects": [1]}).json()["field"] == "subjects"
-    assert not files_with(node.data, HIS_DIGITS)  # the request had it
+    assert not files_of_nodes_with(node, HIS_DIGITS)  # the request had it

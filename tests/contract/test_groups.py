@@ -49,6 +49,7 @@ def test_a_wrong_parameter_is_named(node, query, field):
     assert answer.status_code == 400 and answer.json()["detail"].startswith(field + ":")
 
 
+@pytest.mark.every_layout
 def test_five_readers_share_the_work(make_node):
     node = make_node()
     for _ in range(60):
@@ -78,6 +79,7 @@ def test_a_partition_has_one_reader_until_it_acknowledges(make_node):
     assert acknowledge(node, "billing", receipt + "x") == acknowledge(node, "", receipt) == 422
 
 
+@pytest.mark.every_layout
 def test_a_batch_that_nobody_acknowledges_comes_again(make_node):
     node = make_node({"feed.ackTimeoutMs": 200})
     place(node)

@@ -1,9 +1,12 @@
 """The cafeteria's notifications through KakaoTalk, against the sandbox."""
 
+import pytest
+
 from crema import place, wait_until
 from sandbox import KAKAO_KEY
 
 
+@pytest.mark.every_layout
 def test_kakaotalk_gets_each_notification_once_though_answers_are_lost(make_node, sandbox):
     sandbox.faults(loseAnswers=1)
     node = make_node({**sandbox.settings("kakaotalk"), "kakaotalk.templates": "Ordered=THANKS", "kakaotalk.retryMinMs": 20, "kakaotalk.retryMaxMs": 100})

@@ -1,19 +1,26 @@
 """Days and months follow the shop's time zone."""
 
 import datetime
+import itertools
+
+import pytest
 
 from crema import SETTABLE_CLOCK, place, run, set_clock, sum_of, wait_until
 
 
-def test_a_coffee_at_half_past_eight_on_the_first_belongs_to_the_new_month(make_node, phone):
+@pytest.mark.every_layout
+def test_a_coffee_at_half_past_eight_on_the_first_belongs_to_the_new_month(make_node):
     node = make_node({"node.timeZone": "Asia/Seoul", **SETTABLE_CLOCK})
     now = datetime.datetime.now(datetime.UTC)
     late = datetime.datetime(now.year + (now.month > 1), 1, 31, 23, 30, tzinfo=datetime.UTC)
     set_clock(node, late)
 
-    order = wait_until(lambda: (found := node.get(f"/orders/{place(node, phone)}").json())["createTime"][5:13] == "01-31T23" and found,
-                       what="an order of that morning")
-    assert sum_of(node, phone, f"{late.year}02") == order["amt"]
+    def counts_for_february(phone):  # each process follows the clock a moment later
+        order = node.get(f"/orders/{place(node, phone)}").json()
+        return order["createTime"][5:13] == "01-31T23" and sum_of(node, phone, f"{late.year}02") == order["amt"]
+
+    phones = (f"010{n:08}" for n in itertools.count())
+    wait_until(lambda: counts_for_february(next(phones)), what="an order of that morning")
     assert 'data-time-zone="Asia/Seoul"' in node.get("/ui/").text
 
 

@@ -77,6 +77,15 @@ def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
     assert total(system.nodes["drink"], "payments") == 6
 
 
+def test_a_stream_from_the_end_has_no_old_event_while_another_microservice_is_down(make_system):
+    system = make_system().start()
+    door = system.gateway
+    kill(system, "drink")
+    number = place(door)
+    for path in ("/events?context=order&from=end", f"/orders/{number}/events?from=end"):
+        wait_until(lambda: (answer := door.get(path)).ok and "Ordered" not in answer.text, what=f"the end of {path}")
+
+
 def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_chains(make_system):
     system = make_system().start()
     accepted, over = [], threading.Event()

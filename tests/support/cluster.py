@@ -115,7 +115,7 @@ class Cluster:
     def status(node):
         """Returns None if the node does not respond."""
         try:
-            answer = requests.get(node.base + "/actuator/cluster", headers=node.as_manager, timeout=2)
+            answer = requests.get(node.base + "/actuator/cluster", headers=node.as_manager, timeout=2, verify=node.authority)
             return answer.json() if answer.status_code == 200 else None
         except requests.RequestException:
             return None

@@ -124,6 +124,8 @@ class Node:
     """One `crema serve`. It keeps its data directory and port across restarts. `prefix`: a command prefix, such as for a namespace."""
 
     base_settings = {"http.drainDelayMs": 0}
+    authority = None  # the file that verifies its certificate, if it has one
+    peers, clock = {}, None  # see layouts.py
 
     def __init__(self, directory, settings=None, config=None, system="cafeteria", environment=None, host="127.0.0.1", prefix=(), binary=None):
         self.binary = binary or PROGRAMS.get(system, BINARY)
@@ -167,7 +169,7 @@ class Node:
 
     def is_ready(self):
         try:
-            return requests.get(self.base + "/actuator/health/readiness", timeout=2).status_code == 200
+            return requests.get(self.base + "/actuator/health/readiness", timeout=2, verify=self.authority).status_code == 200
         except requests.RequestException:
             return False
 
@@ -267,6 +269,8 @@ SETTABLE_CLOCK = {"faults.enabled": "true", "http.managementToken": "drill", "ru
 
 def set_clock(node, moment):
     """Sets the clock of a node that has the settings above."""
+    if node.clock:
+        return node.clock.set(moment)
     assert node.delete("/actuator/faults", headers=node.as_manager).ok
     by_ms = int((moment - datetime.datetime.now(datetime.UTC)).total_seconds() * 1000)
     assert node.post("/actuator/faults", json={"target": "node", "kind": "jump", "byMs": by_ms}, headers=node.as_manager).ok

@@ -56,6 +56,11 @@ def files_with(directory, *texts):
     return found
 
 
+def files_of_nodes_with(node, *texts):
+    """The same for the data directories of a node and its peers. The names do not tell the node or the shard."""
+    return {re.sub(r"^shard-\d+/", "", file) for one in (node, *node.peers.values()) for file in files_with(one.data, *texts)}
+
+
 def answers_with(node, *texts):
     """The paths whose answer has one of the texts: each GET of the OpenAPI document without parameters, and those of each row."""
     def paths():

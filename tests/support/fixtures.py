@@ -9,7 +9,7 @@ import pytest
 
 from cluster import BalancedCluster
 from crema import Node, make_random
-from microservices import Gateway
+from layouts import in_layout
 from sandbox import Sandbox
 
 # A new node fills two log segments with zeros. At the default size, that is a large part of a short test.
@@ -32,7 +32,7 @@ def system_of(request):
 
 
 @pytest.fixture
-def make_node(tmp_path, request):
+def make_node(tmp_path, request, layout):
     """A factory for running nodes. Each has its own directory unless one is given."""
     nodes = []
 
@@ -40,7 +40,7 @@ def make_node(tmp_path, request):
         options.setdefault("system", system_of(request))
         directory = tmp_path / (name or f"node{len(nodes)}")
         directory.mkdir(exist_ok=True)
-        node = Node(directory, settings, **options)
+        node = in_layout(layout)(directory, settings, **options)
         nodes.append(node)
         return node.start() if started else node
 
@@ -79,20 +79,20 @@ def small_disk(tmp_path):
 
 
 @pytest.fixture(scope="module")
-def node(tmp_path_factory, request):
+def node(tmp_path_factory, request, layout):
     """One node with default settings for all tests of a file. With --cluster, three nodes behind a load balancer. With
     --microservices, their gateway."""
     kind = request.config.getoption("--cluster", None)
     shards = request.config.getoption("--shards", 1)
     more = {"shards": shards, "replicas": request.config.getoption("--replicas")} if kind else {"settings": {"cluster.shards": shards} if shards > 1 else {}}
     if request.config.getoption("--microservices", False):
-        make, more = Gateway, {"shards": shards}
+        make = in_layout("microservices")
     else:
-        make = BalancedCluster if kind else Node
+        make = BalancedCluster if kind else in_layout(layout)
     shared = make(tmp_path_factory.mktemp("node"), system=system_of(request), **more)
     shared.start()
     if kind == "restarting":
         shared.restart_one_after_the_other()
     yield shared
     if shared.process is not None:
-        shared.stop()
+        shared.kill9() if shared.peers else shared.stop()

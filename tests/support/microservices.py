@@ -17,17 +17,17 @@ class Microservices(Cluster):
     """A node for each context, named after it. `groups`: lists of contexts that share one. `scaled`: the number of nodes, by microservice;
     further ones are called payment-2, payment-3."""
 
-    def __init__(self, directory, system="cafeteria", settings=None, groups=(), scaled=None, binary=None):
+    def __init__(self, directory, system="cafeteria", settings=None, groups=(), scaled=None, binary=None, contexts=None):
         options = {"binary": binary or Node(directory, system=system).binary}
         grouped = [context for group in groups for context in group]
         runs = {"gateway": ["none"]}
-        for group in [*groups, *([context] for context in contexts_of(system, **options) if context not in grouped)]:
+        for group in [*groups, *([context] for context in contexts or contexts_of(system, **options) if context not in grouped)]:
             runs[group[0]] = group
             runs.update({f"{group[0]}-{n}": group for n in range(2, (scaled or {}).get(group[0], 1) + 1)})
         split = {"cluster.microservices": ",".join(map("+".join, groups))} if groups else {}
         super().__init__(directory, system, {**split, **(settings or {})}, names=list(runs))
-        for name, contexts in runs.items():
-            self.nodes[name].settings["cluster.contexts"] = ",".join(contexts)
+        for name, group in runs.items():
+            self.nodes[name].settings["cluster.contexts"] = ",".join(group)
             self.nodes[name].binary = options["binary"]
         self.gateway = self.nodes["gateway"]
 
@@ -57,23 +57,3 @@ class Microservices(Cluster):
     def down(self, via=None):
         """The microservices that a node reports as down."""
         return {m["name"] for m in self.status(via or self.gateway)["microservices"] if m["status"] != "UP"}
-
-
-class Gateway(Node):
-    """Microservices with the interface of one node."""
-
-    def __init__(self, directory, system, shards=1):
-        super().__init__(directory, system=system)
-        self.all = Microservices(directory, system, {"cluster.shards": shards})
-        self.port, self.base, self.output = self.all.gateway.port, self.all.gateway.base, self.all.gateway.output
-
-    def launch(self):
-        self.process = self.all.start().gateway.process
-        return self
-
-    def tail(self, lines=40):
-        return "\n".join(node.tail(lines) for node in self.all.nodes.values())
-
-    def stop(self):
-        self.all.end()
-        self.process = None

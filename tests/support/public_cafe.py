@@ -64,7 +64,7 @@ class Client(http.client.HTTPSConnection):
 
     def __init__(self, cafe, source, headers=None):
         super().__init__("localhost", cafe.port, timeout=ANSWER_DEADLINE_S, source_address=(source, 0), context=cafe.tls)
-        self.headers = {"Content-Type": "application/json", **(headers or {})}
+        self.cafe, self.headers = cafe, {"Content-Type": "application/json", **(headers or {})}
 
     def begin(self, method, path, body=None, headers=None):
         """Returns the response without reading its body."""

@@ -11,6 +11,7 @@ import pytest
 
 from cafe import GUEST, WAIT, add_product, basket, open_cafe
 from crema import all_events, wait_until
+from layouts import in_layout
 from public_cafe import Client, PublicCafe, exceeded_budgets
 from sandbox import STRIPE_KEY, STRIPE_WEBHOOK_SECRET
 
@@ -19,11 +20,11 @@ STREAM = "/events?context=menu&follow=true"
 
 
 @pytest.fixture
-def serve(tmp_path, request):
+def serve(tmp_path, request, layout):
     def start(settings=None, **budgets):
-        cafe = PublicCafe(tmp_path, {**(settings or {}), **{f"http.budget.{name}": value for name, value in budgets.items()}})
+        cafe = in_layout(layout, PublicCafe)(tmp_path, {**(settings or {}), **{f"http.budget.{name}": value for name, value in budgets.items()}})
         request.addfinalizer(cafe.kill9)
-        open_cafe(cafe.start())
+        cafe.coffees = open_cafe(cafe.start())
         cafe.barista = cafe.new_barista()
         return cafe
 
@@ -31,12 +32,12 @@ def serve(tmp_path, request):
 
 
 def sells(counter):
-    return counter.ask("POST", "/orders", basket(paymentMethod="Cash")).status == 201
+    return counter.ask("POST", "/orders", counter.cafe.coffees | {"paymentMethod": "Cash"}).status == 201
 
 
 def check_that_others_are_served(cafe, budget):
     assert sells(Client(cafe, WIFI, cafe.barista))
-    assert Client(cafe, ELSEWHERE, GUEST).ask("POST", "/orders", basket()).status == 201
+    assert Client(cafe, ELSEWHERE, GUEST).ask("POST", "/orders", cafe.coffees).status == 201
     assert exceeded_budgets(cafe)[budget] == WIFI
     assert cafe.get("/actuator/health").json()["status"] == "DEGRADED"
 
@@ -48,6 +49,7 @@ def count_closed(sockets):
     return len(watch.poll(0))
 
 
+@pytest.mark.every_layout
 def test_silent_connections_displace_only_each_other(serve):
     cafe = serve({"http.connectionsMax": 20})  # half of them for strangers
     counter, silent = Client(cafe, WIFI, cafe.barista), []
@@ -59,6 +61,7 @@ def test_silent_connections_displace_only_each_other(serve):
     check_that_others_are_served(cafe, "connections")
 
 
+@pytest.mark.every_layout
 def test_unread_responses_are_dropped(serve):
     cafe = serve(memoryBytes=2_500_000)
     cafe.add_pictures(40)
@@ -89,6 +92,7 @@ def test_unfinished_uploads_count_as_buffers(serve, peer):
     check_that_others_are_served(cafe, "memoryBytes")
 
 
+@pytest.mark.every_layout
 def test_lists_of_one_address_wait_behind_those_of_others(serve):
     cafe = serve({"runtime.requestTimeoutMs": 2000})
     cafe.add_pictures(30)
@@ -104,6 +108,7 @@ def test_lists_of_one_address_wait_behind_those_of_others(serve):
     check_that_others_are_served(cafe, "processor")
 
 
+@pytest.mark.every_layout
 def test_an_idle_node_refuses_nobody(serve):
     cafe = serve()
     stranger = Client(cafe, WIFI)

@@ -10,6 +10,7 @@ from cafe import GUEST, SHOP, basket, open_cafe, sell, won
 from cluster import Cluster, answered
 from crema import CAFE, embedded, id_of, run, wait_until
 from devices import DEVICES, owner_link, printed_links
+from microservices import Microservices, contexts_of
 
 SYSTEM = "cafe"
 
@@ -149,6 +150,37 @@ def test_every_node_knows_a_device_and_its_revocation(tmp_path, copies):
             assert next(lines, None) is None
     finally:
         cluster.end()
+
+
+def test_staff_go_on_while_the_microservice_of_the_devices_is_down(tmp_path, request):
+    rest = [c for c in contexts_of(SYSTEM, binary=CAFE) if c != "device"]
+    system = Microservices(tmp_path, SYSTEM, {**DEVICES, "http.sseHeartbeatMs": 100}, groups=[rest], contexts=[*rest, "device"])
+    request.addfinalizer(system.end)
+    gateway, counter = system.start().gateway, system.nodes[rest[0]]
+    owner = joined(gateway, owner_link(gateway))
+    stolen, tablet = joined(gateway, link := link_for(owner)), joined(gateway, tablets_link := link_for(owner))
+    assert change(owner, "POST", "/shops", json=SHOP).ok
+    assert change(owner, "POST", "/products", json={"productName": "coffee", "price": won(500)}).ok
+    revoke(owner, link)
+
+    def serves(node):
+        lines = follow_drinks(tablet, node)
+        assert [next(lines) for _ in range(3)] == [b""] * 3  # heartbeats
+        owner.base = node.base
+        assert change(owner, "POST", "/orders", json=basket(paymentMethod="Cash")).status_code == 201
+        assert b"DrinkOrdered" in next(filter(None, lines))
+        assert answered(lambda: stolen.get(node.base + "/drinks")).status_code == 401
+
+    system.nodes["device"].kill9()
+    wait_until(lambda: system.down() == {"device"}, what="the outage")
+    for node in (gateway, counter):
+        serves(node)
+        serves(node.restart())
+
+    system.nodes["device"].start()
+    revoke(owner, tablets_link)
+    for node in system.nodes.values():
+        assert answered(lambda: tablet.get(node.base + "/drinks")).status_code == 401
 
 
 def test_a_void_names_its_device_and_only_a_manager_sees_that_and_the_float(make_node):

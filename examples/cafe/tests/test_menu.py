@@ -5,6 +5,7 @@ import pytest
 from cafe import SHOP, add_product, basket, create, open_cafe, open_shop, sell, won
 from cluster import Cluster, answered, leader_of_three_shards
 from crema import CAFE, embedded, run, total, wait_until
+from microservices import Microservices, contexts_of
 
 SYSTEM = "cafe"
 PHONES = ["01000000003", "01000000001", "01000000000"]  # by shard
@@ -15,6 +16,7 @@ def sells_at(node, product, shard, price):
     return [answered(lambda: node.post("/orders", json=body)).status_code for body in bodies] == [409, 201]
 
 
+@pytest.mark.every_layout
 def test_nothing_is_sold_without_a_shop_and_a_product(make_node):
     node = make_node()
     assert node.post("/products", json={"productName": "coffee", "price": won(500)}).status_code == 409
@@ -33,6 +35,7 @@ def test_a_retry_after_the_price_has_changed_gets_its_order(make_node):
     assert create(node, "/orders", coffees, key) == first
 
 
+@pytest.mark.every_layout
 def test_there_is_one_shop_with_a_known_time_zone_and_currency(make_node):
     node = make_node()
     for field, text in (("timeZone", "Asia/Soul"), ("currency", "WON")):
@@ -80,6 +83,18 @@ def one_shard_on_each_node(make_node, tmp_path):
         yield cluster.nodes.values()
     finally:
         cluster.end()
+
+
+def test_an_export_has_the_time_zone_of_the_shop_while_its_microservice_is_down(tmp_path, request):
+    system = Microservices(tmp_path, SYSTEM, groups=[[c for c in contexts_of(SYSTEM, binary=CAFE) if c != "shop"]])
+    request.addfinalizer(system.end)
+    door = system.start().gateway
+    sell(door, open_cafe(door, timeZone="Pacific/Chatham"))
+    before = door.get("/orders", headers={"Accept": "text/csv"})
+    system.nodes["shop"].kill9()
+    wait_until(lambda: system.down() == {"shop"}, what="the outage")
+    during = door.get("/orders", headers={"Accept": "text/csv"})
+    assert (during.status_code, during.text) == (200, before.text)
 
 
 def test_the_menu_needs_no_shard_that_is_down(one_shard_on_each_node):

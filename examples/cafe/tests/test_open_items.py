@@ -191,6 +191,7 @@ def test_a_payout_equals_its_payments_less_refunds_disputes_and_fees(shop, sandb
 
 
 @with_each_provider
+@pytest.mark.every_layout
 def test_a_payment_that_the_provider_lacks_has_altered_or_has_alone_is_an_item(shop, sandbox, provider):
     altered = shop.paid_order()
     shop.reconcile()
@@ -201,6 +202,16 @@ def test_a_payment_that_the_provider_lacks_has_altered_or_has_alone_is_an_item(s
     sandbox.post("/sandbox/payments", json={"provider": provider, "reference": "invoice", "amount": 7000})
     shop.reconcile()
     expect_items(shop, ("MissingPayment", -100), ("MissingPayment", -1000), ("UnmatchedPayment", 7000))
+
+
+@pytest.mark.every_layout
+def test_the_daily_comparison_runs_once_and_finds_what_the_provider_lacks(shop, sandbox):
+    removed = shop.paid_order()
+    sandbox.wait_until_idle()
+    sandbox.delete(f"/sandbox/payments/{shop.at_provider(removed)['id']}")
+    advance_clock(shop, days=1)
+    expect_items(shop, ("MissingPayment", -1000))
+    assert [run["run"] for _, run in all_rows(shop.node, "reconciliations")] == [1]
 
 
 def test_a_payment_for_an_order_that_a_restore_has_lost_is_an_item_at_once(shop, sandbox, restore):

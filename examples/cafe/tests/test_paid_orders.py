@@ -11,6 +11,7 @@ SYSTEM = "cafe"
 
 
 @pytest.mark.parametrize("provider", PROVIDERS)
+@pytest.mark.every_layout
 def test_an_order_is_paid_then_voided_and_refunded(paying_node, sandbox, provider, phone):
     node = paying_node(provider)
     answer = node.post("/orders", json=open_cafe(node) | {"phoneNumber": phone}, headers=WAIT)

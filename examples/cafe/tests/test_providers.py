@@ -20,6 +20,7 @@ def open_shop(paying_node, sandbox, provider):
     return lambda settings=None: PayingShop(paying_node(provider, {**quick(provider), **(settings or {})}), sandbox)
 
 
+@pytest.mark.every_layout
 def test_only_a_paid_order_makes_a_drink(open_shop, sandbox):
     shop = open_shop({"payment.pollMs": 60_000})
     number, page = shop.order(4500)
@@ -35,6 +36,7 @@ def test_only_a_paid_order_makes_a_drink(open_shop, sandbox):
     books_balance(shop.node)
 
 
+@pytest.mark.every_layout
 def test_a_closed_tab_and_lost_webhooks_lose_no_payment(open_shop, sandbox):
     shop = open_shop()
     sandbox.faults(dropWebhooks=1)
@@ -44,6 +46,7 @@ def test_a_closed_tab_and_lost_webhooks_lose_no_payment(open_shop, sandbox):
     assert shop.money(number) == (1000, 0)
 
 
+@pytest.mark.every_layout
 def test_a_payment_waits_while_the_orders_are_stopped(open_shop, sandbox):
     shop = open_shop()
     number, page = shop.order()
@@ -66,6 +69,7 @@ def test_after_a_decline_the_customer_can_try_again(open_shop, sandbox):
     assert sandbox.ledger()["charges"] == 1
 
 
+@pytest.mark.every_layout
 def test_an_unpaid_order_expires_and_a_late_payment_is_given_back(open_shop, sandbox, provider):
     # Toss's late payment is a slow confirmation. The order waits for that until its result is unknown.
     shop = open_shop({"payment.expiryMs": 2500, "toss.repeatableForMaxMs": 1000, "toss.unknownAfterMs": 1000})
@@ -84,6 +88,7 @@ def test_an_unpaid_order_expires_and_a_late_payment_is_given_back(open_shop, san
     books_balance(shop.node)
 
 
+@pytest.mark.every_layout
 def test_a_refund_in_part_and_then_a_void_return_the_price_once(open_shop):
     shop = open_shop()
     number = shop.paid_order(3000)

@@ -47,6 +47,7 @@ def counted(node):
     return {result: int(count) for result, count in lines}
 
 
+@pytest.mark.every_layout
 def test_a_webhook_is_checked_on_its_bytes_and_is_durable_before_its_answer(make_node, sandbox):
     node = make_node({**sandbox.settings("stripe"), **ONLY_WEBHOOKS})
     shop = PayingShop(node, sandbox)

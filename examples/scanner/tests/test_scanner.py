@@ -10,6 +10,7 @@ import pytest
 
 from cluster import Cluster, answered
 from crema import BINARY, Node, make_random, wait_until
+from layouts import in_layout
 
 
 class Scanner(Node):
@@ -47,8 +48,8 @@ class Scanner(Node):
 
 
 @pytest.fixture
-def scanner(tmp_path):
-    made = Scanner(tmp_path)
+def scanner(tmp_path, layout):
+    made = in_layout(layout, Scanner, peer_kind=Scanner, contexts=["stock", "order"])(tmp_path)
     yield made
     made.kill9()
 
@@ -57,6 +58,7 @@ def on_hand(node):
     return sum(answered(lambda: node.get(f"/stocks/key/P%2F{n}")).json()["onHand"] for n in range(7))
 
 
+@pytest.mark.every_layout
 def test_kills_lose_no_label_and_book_no_scan_twice(scanner):
     scans, random = range(1, 2001), make_random()
     for _ in range(8):

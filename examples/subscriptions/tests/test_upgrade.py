@@ -8,8 +8,9 @@ import threading
 import pytest
 
 from cluster import Cluster, answered, back_up
-from crema import BINARY, SETTABLE_CLOCK, Node, embedded, id_of, run, set_clock, wait_until, wait_until_equal
+from crema import BINARY, SETTABLE_CLOCK, Node, books_balance, embedded, id_of, run, set_clock, wait_until, wait_until_equal
 from gateway import Gateway
+from layouts import in_layout
 
 OLD, NEW = BINARY.with_name("subscriptions_v1"), BINARY.with_name("subscriptions")
 
@@ -33,10 +34,10 @@ def points(node):
     return sorted(row["points"] for row in embedded(answered(lambda: node.get("/subscriptions")), "subscriptions"))
 
 
-def subscribe_eight(node):
+def subscribe_eight(node, points_each=1):
     plan = create(node, "/plans", {"name": "Monthly", "price": {"amount": 1800, "currency": "EUR"}})
     numbers = [create(node, "/subscriptions", {"email": f"{name}@example.com", "planId": plan}) for name in ["declined", *"abcdefg"]]
-    wait_until_equal(lambda: points(node), lambda: [0] + [1] * 7, "the payments")
+    wait_until_equal(lambda: points(node), lambda: [0] + [points_each] * 7, "the payments")
     return numbers
 
 
@@ -49,6 +50,19 @@ def check_upgrade(backup):
     for line in ["/subscriptions is folded again, as version 2", "/subscriptions: 7 of 8 rows differ", "points: 1 -> 18", "/invoices: 0 of 8"]:
         assert line in done.stdout
     assert files() == before
+
+
+@pytest.mark.every_layout
+def test_each_period_gets_one_invoice_and_one_charge(tmp_path, settings, layout, request):
+    node = in_layout(layout)(tmp_path, settings | SETTABLE_CLOCK, system="subscriptions", binary=NEW)
+    request.addfinalizer(node.kill9)
+    _, canceled, *_ = subscribe_eight(node.start(), points_each=18)
+    assert node.post(f"/subscriptions/{canceled}/cancel").ok
+    node.kill9()
+    set_clock(node.start(), datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=40))
+    wait_until_equal(lambda: points(node), lambda: [0, 18] + [36] * 6, "the renewals")
+    assert sum(result["paid"] for result in Gateway.results.values()) == 7 + 6
+    books_balance(node)
 
 
 def test_an_upgrade_does_what_its_check_reports_and_can_be_rolled_back(tmp_path, settings):

@@ -21,10 +21,11 @@ def column(name):
 
 def copied(*nodes):
     """Waits until the database has everything."""
-    def has_copied(node):
-        told = node.get("/actuator/health").json()["components"].get("viewCopy")  # only a leader has one
-        return told and told["connected"] and told["behind"] == 0
-    wait_until(lambda: any(map(has_copied, nodes)), 30, "the copy")
+    def have_copied():
+        components = (component for node in nodes for component in node.get("/actuator/health").json()["components"].items())
+        told = [copy for name, copy in components if name.startswith("viewCopy")]  # only the leader of a shard has one
+        return told and all(copy["connected"] and copy["behind"] == 0 for copy in told)
+    wait_until(have_copied, 30, "the copy")
 
 
 def published(database):
@@ -287,6 +288,7 @@ def test_a_name_server_that_says_nothing_delays_no_stop(make_node, tmp_path):
         assert time.monotonic() - begun < 15
 
 
+@pytest.mark.every_layout
 def test_a_forgotten_person_leaves_the_files_of_the_tables(make_node, database):
     def table_files_with(text):
         database.do("CHECKPOINT")
@@ -295,8 +297,9 @@ def test_a_forgotten_person_leaves_the_files_of_the_tables(make_node, database):
     node = make_node({"postgresql.url": database.url})
     for phone in ("01098765432", "01011112222"):
         place(node, phone)
-    has_all_once(node, database)
+    published(database)
+    wait_until(lambda: len(database.ask("SELECT 1 FROM cafeteria.mypages")) == len(database.ask("SELECT 1 FROM cafeteria.sale_pages")) == 2, 60, "the copy")
     assert table_files_with("98765432")
     forget(node, "phoneNumber=01098765432")
     assert table_files_with("11112222") and not table_files_with("98765432")
-    has_all_once(node, database)
+    has_all_once(node, database, node.peers.values())

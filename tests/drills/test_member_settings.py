@@ -1,0 +1,88 @@
+"""The nodes of a cluster give the same answers: they compare their settings, and share sign-outs."""
+
+import shutil
+
+import pytest
+
+from browser import Browser
+from cluster import Cluster, answered
+from crema import run, wait_until
+from people import People
+
+TOKEN = {"http.managementToken": "drill"}
+
+
+@pytest.fixture
+def people(tmp_path):
+    return People(tmp_path)
+
+
+@pytest.fixture
+def cluster(tmp_path, people):
+    made = Cluster(tmp_path, settings={**TOKEN, **people.settings})
+    yield made
+    made.end()
+
+
+def refusal_of(node):
+    assert node.wait_for_exit(30) == 1
+    return node.tail(1)
+
+
+def differences(cluster, node):
+    return [problem for problem in cluster.status(node)["problems"] if ", but " in problem]
+
+
+def test_a_node_without_sign_in_is_refused_whenever_it_starts(cluster):
+    n1, n2, n3 = cluster.nodes.values()
+    keys = n3.settings.pop("security.keysFile")
+    n3.launch()
+    wait_until(lambda: cluster.status(n3), 30, "the first node runs")
+    n1.launch()
+    assert "sign-in is not required here, but required on n1" in refusal_of(n3)
+
+    n1.kill9()
+    n3.settings["security.keysFile"] = keys
+    cluster.start().end()
+    del n3.settings["security.keysFile"]
+    assert "sign-in is not required here, but required at its last start" in refusal_of(n3.launch())
+
+    n1.launch(), n2.launch()
+    shutil.rmtree(n3.data)
+    assert refusal_of(n3.launch()).endswith("set cluster.allowOpen=sign-in")
+    wait_until(n1.is_ready_or_dead, 30, "the others serve")
+
+
+def test_a_rolling_restart_opens_and_restricts(cluster, people):
+    nodes = list(cluster.start().nodes.values())
+
+    def roll(change, status):
+        for node in nodes:
+            change(node.settings)
+            node.restart()
+            assert answered(lambda: node.get("/orders")).status_code == status
+            if node is nodes[0]:
+                wait_until(lambda: any("sign-in is" in d and "on n1" in d for d in differences(cluster, nodes[1])), 30, "the difference")
+                assert "sign-in is" in run("cluster", "status", "--url", node.base, "--token", "drill").stdout
+                assert "sign-in is" in node.get("/actuator/health", headers=node.as_manager).text
+        wait_until(lambda: not any(differences(cluster, node) for node in nodes), 30, "the nodes agree")
+
+    roll(lambda settings: settings.update({"security.keysFile": "", "cluster.allowOpen": "sign-in"}), 200)
+    roll(lambda settings: settings.update({"cluster.allowOpen": "", **people.settings}), 401)
+
+
+def test_a_sign_out_holds_on_every_node(cluster, people):
+    n1, n2, n3 = cluster.start().nodes.values()
+    token = people.token("barista", sub="kim")
+
+    def status_at(node):
+        return answered(lambda: node.get("/drinks", headers={"Authorization": f"Bearer {token}"})).status_code
+
+    assert status_at(n2) == 200
+    n3.stop()
+    browser = Browser(n1.base)
+    assert browser.post("/session", json={"token": token}).ok
+    assert browser.request("DELETE", "/session").status_code == 204
+    assert status_at(n1) == status_at(n2) == 401
+    n3.start()
+    wait_until(lambda: status_at(n3) == 401, 30, "the restarted node knows the sign-out")
