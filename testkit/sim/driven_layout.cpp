@@ -100,6 +100,8 @@ actors::runtime_settings driven_layout::make_settings(const workload& s, const s
 // In virtual time, timers of different aggregates would often be due at the same moment. Each is moved by up to a second.
 result<outcome> driven_layout::run_rule(const actors::rule_call& call) {
   decision_ = call.context.name + "/" + std::to_string(call.inputs.id) + "/" + std::to_string(call.version);
+  if (exchange_ && exchange_->plan && !exchange_->answer && &call.command.type() == &exchange_->plan->command.command.type())
+    decided_at_ = now();
   rule_tokens_ = 0;
   auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
   rule_tokens_.reset();
@@ -147,7 +149,8 @@ std::string driven_layout::send(const asked& request) {
   constexpr milliseconds time_limit{10'000}, pause{50};
   request_ = request.number;
   allocations_.clear();
-  const auto x = api_->send(request.bytes());
+  decided_at_ = now();
+  const auto x = exchange_ = api_->send(request.bytes());
   run_until_idle();
   for (milliseconds waited{0}; !x->answer && waited < time_limit; waited += pause) run_until({now().ms + pause.count()});
   if (!x->answer) return "no response";
@@ -175,6 +178,7 @@ void driven_layout::begin_outage(const std::vector<std::uint16_t>& contexts) {
 }
 
 void driven_layout::end_outage() {
+  constexpr std::int64_t catch_up_ms = 5000;  // of views, which browsers read
   if (shards_.system().microservices.empty()) {
     switch_contexts(true);
   } else {
@@ -182,6 +186,7 @@ void driven_layout::end_outage() {
     shards_.end_outage();
     connect();
   }
+  run_until({now().ms + catch_up_ms});
   down_.clear();
 }
 

@@ -31,6 +31,8 @@ class driven_layout {
 
   /// "201 {…}". The body of a server error is left out, as it names the cause, and so are times of day.
   std::string send(const asked& request);
+  /// When the last request was decided. A chain that crosses shards may have to run again a moment later.
+  timestamp decided_at() const noexcept { return decided_at_; }
   /// Lets time pass, with all timers and the actions of external services.
   void run_until(timestamp end);
   /// The contexts of one microservice of the split. Webhooks and browsers wait until the end.
@@ -63,6 +65,8 @@ class driven_layout {
   const bool follows_;
   std::size_t request_ = 0;                           // the number of the last one
   std::map<std::uint16_t, std::size_t> allocations_;  // by context, since then
+  exchange_ptr exchange_;                             // of that request
+  timestamp decided_at_;
   std::uint64_t last_number_ = 0;
   std::string decision_;                          // names the last one
   std::optional<std::size_t> rule_tokens_;        // that the running rule has taken

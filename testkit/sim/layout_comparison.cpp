@@ -25,6 +25,7 @@ struct compared_step {
   std::optional<asked> request;
   std::vector<std::uint16_t> down;  // the contexts, during the request and the pause
   timestamp end;                    // of the pause
+  timestamp decided_at;
   std::string response;
 };
 
@@ -77,6 +78,7 @@ class layout_comparer {
       if (i < commands && !choose_request(layout, random, step)) continue;
       if (!step.down.empty()) layout.begin_outage(step.down);
       if (step.request) step.response = layout.send(*step.request);
+      step.decided_at = layout.decided_at();
       step.end = end_of_pause(layout, !step.request || random.one_in(step.down.empty() ? 8 : 2), !step.down.empty());
       describe(step, layout.now());
       pause(layout, steps_.emplace_back(std::move(step)));
@@ -93,6 +95,7 @@ class layout_comparer {
     layout.run_until({layout.now().ms + recovery_ms});
     for (const auto& step : steps_) {
       if (!step.down.empty()) layout.begin_outage(step.down);
+      layout.run_until(step.decided_at);
       if (const auto response = step.request ? layout.send(*step.request) : ""; response != step.response) {
         out_.found.add("the response to request ", step.request->number, " differs. ", contrast(response, step.response));
         return {};
@@ -157,8 +160,7 @@ class layout_comparer {
     if (const auto& r = step.request)
       line = std::to_string(r->number) + ". " + std::string(http::name_of(r->verb)) + " " + r->path +
              (r->body.is_null() ? "" : " " + dump_json(r->body)) + " -> " + step.response.substr(0, 3);
-    if (step.end.ms - now.ms > command_interval_ms)
-      line += (line.empty() ? "" : ", and ") + std::to_string((step.end.ms - now.ms) / 1000) + " s pass";
+    if (step.end.ms - now.ms >= 1000) line += (line.empty() ? "" : ", and ") + std::to_string((step.end.ms - now.ms) / 1000) + " s pass";
     if (!step.down.empty()) line += ", while '" + split_.contexts[step.down.front()].name + "' is down";
     if (!line.empty()) out_.steps.push_back(std::move(line));
   }
