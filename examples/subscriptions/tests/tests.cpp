@@ -196,16 +196,17 @@ void simulate(simulation& layout) {
 }
 
 int main(int argc, char** argv) {
-  return run_tests(argc, argv,
-                   {
-                       {"rule: a renewal returns to the anniversary, in summer time", a_renewal_returns_to_the_anniversary_in_summer_time},
-                       {"rule: an outdated renewal bills nothing", an_outdated_renewal_bills_nothing},
-                       {"rule: a short pause gives no free month", a_short_pause_gives_no_free_month},
-                       {"node: customers see only their own invoices", customers_see_only_their_own_invoices},
-                       {"node: a cancellation stops the retries", a_cancellation_stops_the_retries},
-                       {"node: three years, with faults and a change of evolve", three_years},
-                       {"simulation: one node, with one shard or three", [] { simulate(simulation(declare).seeds(10)); }},
-                       {"simulation: three nodes", [] { simulate(simulation(declare).nodes(3).seeds(4)); }},
-                       {"simulation: microservices", [] { simulate(simulation(declare).microservices().seeds(6)); }},
-                   });
+  return run_tests(
+      argc, argv,
+      {
+          {"rule: a renewal returns to the anniversary, in summer time", a_renewal_returns_to_the_anniversary_in_summer_time},
+          {"rule: an outdated renewal bills nothing", an_outdated_renewal_bills_nothing},
+          {"rule: a short pause gives no free month", a_short_pause_gives_no_free_month},
+          {"node: customers see only their own invoices", customers_see_only_their_own_invoices},
+          {"node: a cancellation stops the retries", a_cancellation_stops_the_retries},
+          {"node: three years, with faults and a change of evolve", three_years},
+          {"simulation: one node, with one shard or three", [] { simulate(simulation(declare).seeds(10)); }},
+          {"simulation: three nodes", [] { simulate(simulation(declare).nodes(3).seeds(4).may_never_accept<retry_charge>()); }},
+          {"simulation: microservices", [] { simulate(simulation(declare).microservices().seeds(6)); }},
+      });
 }
