@@ -371,7 +371,7 @@ int forget(const remote& node, const std::vector<std::string>& subjects, bool is
   if (aggregates == 0) throw command_failed("No data matches, so nobody was forgotten. Check the spelling.");
   if (is_dry_run) return print_copy(node, array_at(erasure, "wouldErase"), progress);
   return node.print(erasure, [&](const json&) {
-    node.out << "Forgotten. Aggregates that matched, without their children: " << dump_json(aggregates)
+    node.out << "Forgotten. Aggregates that matched, with their children: " << dump_json(aggregates)
              << ". Older backups still have the data.\n";
   });
 }
