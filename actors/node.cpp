@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <crema/text.hpp>
+#include "actors/background/bookkeeper.hpp"
 #include "actors/background/faulty_transport.hpp"
 #include "actors/background/scheduler.hpp"
 #include "actors/backlog_operation.hpp"
@@ -23,6 +24,7 @@
 #include "actors/messaging/ask_message.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
 #include "actors/messaging/reference_message.hpp"
+#include "actors/messaging/shard_recovery.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
 #include "actors/runtime/guarded_clock.hpp"
@@ -34,12 +36,14 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/health.hpp"
 #include "core/values/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 
@@ -205,7 +209,7 @@ void node::start() {
   shared_->transport = given_.transport;
   if (given_.transport && settings_.faults_enabled)
     shared_->transport = with_faults(given_.transport, {*given_.time, faults_, shared_->spans, shared_->directory, answers_});
-  shared_->send_to_shard = given_.send_to_shard;
+  if (settings_.place.shards > 1) connect_partners(give_up);
   shared_->is_shard_down = given_.is_shard_down;
   shared_->references =
       std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
@@ -231,6 +235,15 @@ void node::start() {
   started_ = true;
   telemetry::log(telemetry::level::info, "the node recovered",
                  {{"system", given_.system->name}, {"next_offset", std::to_string(journal_->durable())}});
+}
+
+void node::connect_partners(std::function<void(const std::string&)> give_up) {
+  const auto greet = [this](shard_id partner) { send_to(shared_->directory.recovery.get(), greet_partner{partner}); };
+  auto& partners = shared_->partners.emplace(
+      *shared_, shared_->contexts,
+      partner_shards::ports{given_.send_to_shard, given_.is_shard_down, std::move(give_up), greet, given_.awaits_confirmation});
+  shared_->send_to_shard = std::bind_front(&partner_shards::send, &partners);
+  journal_->extend_commits_by(std::bind_front(&partner_shards::add_to, &partners));
 }
 
 void node::stop() {
@@ -262,8 +275,10 @@ void node::stop() {
 
 bool node::runs() const noexcept { return started_ && !stopped_ && !journal_->failed(); }
 
+bool node::is_confirmed() const noexcept { return runs() && (!shared_->partners || shared_->partners->is_confirmed()); }
+
 bool node::ready() const noexcept {
-  if (!runs() || !given_.store->has_capacity()) return false;
+  if (!is_confirmed() || !given_.store->has_capacity()) return false;
   if (recovered_) return true;
   for (const auto& c : system().contexts) {
     const auto& status = shared_->contexts[c.index];
@@ -434,6 +449,12 @@ std::optional<node::stored_answer> node::stored_response(const idempotency_key& 
 
 std::optional<rejection> node::overload() const {
   if (!runs()) return rejection::stopped("The node is stopping.");
+  if (const auto& partners = shared_->partners; partners && !partners->serves()) {
+    const auto awaited = partners->awaited_names();
+    return rejection::stopped(
+        capitalized(describe_shard(system(), settings_.place)) + " has lost data, and " +
+        (partners->is_recovering() && !awaited.empty() ? "its recovery waits for " + awaited.front() + "." : "is not recovered yet."));
+  }
   if (shared_->requests.in_flight.load() >= static_cast<std::int64_t>(settings_.in_flight_max))
     return rejection::overloaded("Too many requests are being handled (runtime.inFlightMax).");
   if (journal_->depth() >= settings_.journal_queue_max)
@@ -461,13 +482,15 @@ void node::submit(delivery_ptr d, milliseconds time_limit, response_handler on_a
 }
 
 void node::skip_to(std::uint64_t next_offset) {
-  if (!started_ || stopped_ || journal_->durable() >= next_offset) return;
+  if (!started_ || stopped_ || journal_->durable() >= next_offset || (shared_->partners && !shared_->partners->serves())) return;
   journal_->append({.record = shared_->records.new_record({}), .not_before = next_offset - 1});
 }
 
 void node::receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done) {
   const auto running = answers_.enter();
   if (!running) return;
+  if (messages.context == partner_shards::recovery_context) return send_to(shared_->directory.recovery.get(), std::move(messages));
+  if (!shared_->partners->admit(messages.from, messages.stamp)) return;
   if (messages.context == storage::erasure::batch_context) return receive_erasure(messages.messages);
   if (messages.context == reference_message::context) return send_to(shared_->directory.reference_copier.get(), std::move(messages));
   if (messages.context == ask_message::to_server) return send_to(shared_->directory.ask_server.get(), std::move(messages));
@@ -476,7 +499,11 @@ void node::receive_batch(message_batch messages, std::function<void(const batch_
   if (messages.context == outbox_inquiry::context) return send_to(shared_->directory.arrivals.get(), std::move(messages));
   if (messages.context == journal_piece::context) return receive_piece(std::move(messages));
   if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: the sender keeps the messages
-  send_to(shared_->directory.arrivals.get(), incoming_batch{std::move(messages), std::move(done)});
+  const auto stamped = [&partners = *shared_->partners, done = std::move(done)](batch_receipt r) {
+    r.stamp = partners.stamp_for(r.from);
+    done(r);
+  };
+  send_to(shared_->directory.arrivals.get(), incoming_batch{std::move(messages), stamped});
 }
 
 // A piece begins with its reader.
@@ -491,7 +518,7 @@ void node::receive_receipt(const batch_receipt& r) {
   const auto running = answers_.enter();
   if (!running) return;
   const auto context = std::ranges::find(system().contexts, r.context, &context_declaration::id);
-  if (context == system().contexts.end() || r.to >= settings_.place.shards) return;
+  if (context == system().contexts.end() || !shared_->partners->admit(r.to, r.stamp)) return;
   const auto lane = storage::lane_to_shard(context->index, r.to);
   send_to(shared_->directory.relay(lane).get(), r);
 }
@@ -507,6 +534,7 @@ json node::health() const {
   add_services_health(all, *shared_);
   add_builds_health(all, readable_builds(*given_.store));
   add_states_health(all, *shared_);
+  add_losses_health(all, *given_.store);
   add_shards_health(all, *shared_);
   add_duties(all, duties(), shared_->time.wall());
   if (copier_) all["viewCopy"] = copier_->health();
@@ -527,6 +555,7 @@ json node::inspect(std::string_view report) const {
   if (report == "books") return books_report(*shared_);
   if (report == "contexts") return contexts_report(*shared_);
   if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(system(), now); });
+  if (report == "losses") return queries_.query([&](const auto& now) { return losses_report(system(), now); });
   if (report == "schedules") return schedules_report(system(), settings_, *given_.store->read(), given_.time->wall());
   if (report == "faults") {
     auto all = json::array();
@@ -610,6 +639,37 @@ void node::resume_calls(std::optional<std::uint16_t> service, done_handler done)
       resume_with(request, c, status, shared_->directory, "an operator");
   request.on_durable.push_back([pending = std::make_shared<pending_operation>(std::move(done))] { pending->answer({}); });
   journal_->append(std::move(request));
+}
+
+void node::take_settlement_step(const json& step, settlement_handler done) {
+  json answer = json::object();
+  settle_numbers for_books;
+  append_request closing;
+  const auto& name = step.at("step");
+  const storage::loss_settlement settlement{step.value("writesOff", false), given_.time->wall(), step.value("by", ""),
+                                            step.value("reason", "")};
+  queries_.query([&](const storage::snapshot& now) {
+    if (name == "find") answer = open_items_report(system(), now, step.at("id").get<std::string>());
+    for (const auto& id : step.value("ids", std::vector<std::string>()))
+      for (auto& change : storage::close_open_item(now, system(), id, settlement)) closing.derived.meta.push_back(std::move(change));
+  });
+  for (std::size_t book = 0; name == "books" && book < system().books.size(); ++book)
+    for (const auto number : step.at("numbers").value(system().books[book].name, std::vector<std::uint64_t>()))
+      for_books.numbers.push_back({book, number});
+  const auto running = answers_.enter();
+  const auto bookkeeper = running ? shared_->directory.bookkeeper.get() : caf::actor();
+  const bool needs_books = name != "close" && !system().books.empty();
+  if (!running || (needs_books && !bookkeeper)) return done(rejection::stopped("The shard is starting or stopping; try again."));
+  const auto pending = std::make_shared<pending_operation>(
+      [done, answer](const std::optional<rejection>& why) { done(why ? result<json>(*why) : result<json>(answer)); });
+  if (!needs_books) {
+    closing.on_durable.push_back([pending] { pending->answer({}); });
+    journal_->append(std::move(closing));
+    return;
+  }
+  for_books.writes_off = settlement.is_written_off;
+  for_books.done = [pending](std::optional<rejection> why) { pending->answer(std::move(why)); };
+  send_to(bookkeeper, std::move(for_books));
 }
 
 void node::forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) {

@@ -69,6 +69,8 @@ struct node_dependencies {
   const storage::shard_map* shard_map = nullptr;
   /// Whether the shard's microservice is known to be down, so that no ask waits for it. Any thread.
   std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
+  /// The shard has no other replica, so its disk may have been reverted unnoticed. It is not ready before its partners have answered.
+  bool awaits_confirmation = false;
   /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
   std::function<void(storage::commit_fault_hook)> install_commit_hook;
   std::function<void()> kill_process;
@@ -126,6 +128,7 @@ class node final : public shard_facade {
   void change_backlog(const backlog_change& change, std::function<void(backlog_outcome)> done) override;
   void resolve_call(entry_id id, std::optional<http_response> response, done_handler done) override;
   void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
+  void take_settlement_step(const nlohmann::json& step, settlement_handler done) override;
   void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override;
@@ -133,6 +136,8 @@ class node final : public shard_facade {
 
   /// It has started, and has neither stopped nor failed.
   bool runs() const noexcept;
+  /// It serves, and no partner that could be reached knows records that it lacks.
+  bool is_confirmed() const noexcept;
   // For stored_feed, and for tests that step by hand; after start().
   services& shared() noexcept { return *shared_; }
   caf::actor_system& actor_system() noexcept { return *actors_; }
@@ -161,6 +166,7 @@ class node final : public shard_facade {
   std::string unpurged_copy(std::uint64_t purge) const;
   void receive_piece(message_batch piece);
   void receive_erasure(std::string_view encoded);
+  void connect_partners(std::function<void(const std::string&)> give_up);
   void prepare_faults();
 
   node_dependencies given_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/process/assertion.hpp"
+#include "core/base/telemetry/log.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
@@ -49,6 +50,11 @@ bool has_never_joined(const storage::snapshot& now) {
                                                      " was not closed cleanly; start its node with the previous settings, then stop it.");
 }
 
+bool is_corruption(const std::exception& e) {
+  const auto* const of_store = dynamic_cast<const storage_error*>(&e);
+  return of_store != nullptr && of_store->code() == storage_errc::corrupt;
+}
+
 struct found_replica {
   storage::state_position place;
   replica_row row;
@@ -67,13 +73,27 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, sto
   const auto stream = storage::resume_stream(state, found.place, parts.directory, parts.storage);
   if (stream ? stream->note.empty() : found.row.cluster == 0 || place->closed) return std::nullopt;  // standalone, or nothing is lost
   if (!stream)
-    throw storage_error(storage_errc::corrupt,
-                        "The log that belongs to the data in " + parts.directory.string() +
-                            " is missing. If the directory is a copy from another node, copy that node's "
-                            "`log` directory into it. Otherwise remove this node from its cluster, and add it anew.");
+    throw storage_error(storage_errc::corrupt, "The log that belongs to the data in " + parts.directory.string() +
+                                                   " is missing. If the directory is a copy from another node, copy that node's "
+                                                   "`log` directory into it. Otherwise its latest changes are lost" +
+                                                   storage::recovery_advice());
   found.last_ballot = decode<ballot>(stream->note);
   for (const auto& e : stream->entries) found.entries.push_back(entry_of(e.view()));
   return found;
+}
+
+// A cluster has less than one election a millisecond, and one entry a microsecond. The margins are for a wrong clock.
+void commit_successor(const replica_dependencies& parts, storage::transaction& tx, const replica_row& before) {
+  constexpr std::uint64_t terms_skipped = 1000, entries_skipped = 1'000'000;
+  const auto now_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(parts.started_at.ms, 0));
+  const auto index = std::max(storage::read_state_position(tx).value().index + entries_skipped, now_ms * 1000);
+  const auto term = std::max(before.term + terms_skipped, now_ms);
+  const auto log = with_node_log(parts).storage.node_log;
+  log->discard(storage::log_directory_of(parts.directory));
+  storage::put_state_position(tx, storage::state_position::in(log->add_stream(index, {encode(ballot{term, 0, index}), {}}), index));
+  tx.put(table::applied, row_key, encode(replica_row{term, {{parts.consensus.id}}, before.cluster}));
+  tx.put(table::applied, identity_key, encode(replica_identity{parts.consensus.id}));
+  tx.commit();
 }
 
 }  // namespace
@@ -87,6 +107,11 @@ std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts) 
   for (const auto& e : found->entries)
     behind.push_back({found->place.stream, e.term, e.index, e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view()});
   return storage::make_store_to_read(std::move(state), found->place, behind, parts.storage);
+}
+
+std::optional<replica_row> read_replica_row(const storage::snapshot& state) {
+  const auto row = state.get(table::applied, row_key);
+  return row ? std::optional(decode<replica_row>(*row)) : std::nullopt;
 }
 
 bool has_joined_cluster(const storage::snapshot& state) { return state.get(table::applied, row_key) && !has_never_joined(state); }
@@ -124,42 +149,20 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
 }
 
 void make_successor(const replica_dependencies& parts) {
-  constexpr std::uint64_t terms_skipped = 1'000'000, entries_skipped = 1'000'000'000;
   const auto state = parts.open_state(parts.directory);
   const auto tx = state->write();
   const auto stored = tx->get(table::applied, row_key);
   if (!stored) throw storage_error(storage_errc::unsupported, "This backup is not of a cluster; restore all of its shards.");
-  const auto before = decode<replica_row>(*stored);
-  const auto index = storage::read_state_position(*tx).value().index + entries_skipped, term = before.term + terms_skipped;
-  const auto log = with_node_log(parts).storage.node_log;
-  log->discard(storage::log_directory_of(parts.directory));
-  storage::put_state_position(*tx, storage::state_position::in(log->add_stream(index, {encode(ballot{term, 0, index}), {}}), index));
-  tx->put(table::applied, row_key, encode(replica_row{term, {{parts.consensus.id}}, before.cluster}));
-  tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id}));
-  tx->commit();
+  commit_successor(parts, *tx, decode<replica_row>(*stored));
 }
 
-void make_only_member(replica_dependencies parts, const std::function<void(storage::transaction&)>& first) {
-  struct : storage::commit_order {
-    replica* of = nullptr;
-    void commit(std::string_view changes) override {
-      of->propose(changes, [](proposal_result) {});
-      of->advance();  // it is its own majority
-    }
-  } at_once;
-  parts.only_member = true;
-  parts.order = &at_once;
-  parts.send = [](const outgoing&) {};
-  parts.on_read = [](const read_state&) {};
-  replica alone(std::move(parts));
-  alone.agreement().campaign();
-  alone.advance();
-  if (!alone.is_ready_to_lead()) throw std::logic_error("the only member of a cluster does not lead it");
-  at_once.of = &alone;
-  const auto tx = alone.state().write();
+void make_empty_successor(const replica_dependencies& parts, std::uint64_t cluster,
+                          const std::function<void(storage::transaction&)>& first) {
+  const auto state = parts.open_state(parts.directory);
+  const auto tx = state->write();
   first(*tx);
-  tx->commit();
-}  // closing it writes the members, and all of the log, to the state
+  commit_successor(parts, *tx, {0, {}, cluster});
+}
 
 replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(parts))) {
   auto state = parts_.open_state(parts_.directory);
@@ -174,12 +177,6 @@ replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(pa
   last_ = applied_ + found.entries.size();
   last_ballot_ = found.last_ballot;
   store_ = storage::make_replica_store(std::move(state), place_, parts_.storage, *parts_.order);
-  if (parts_.only_member) {
-    row_.who = {{identity_.id}, {}, {}, {}};
-    row_.cluster += identity_.id;  // each survivor's own
-    for (auto& e : found.entries)
-      if (e.kind == entry_kind::members) e = {e.index, e.term, entry_kind::data, {}, {}};
-  }
   auto options = parts_.consensus;
   options.id = identity_.id;
   consensus_.emplace(options, stored_replica{last_ballot_, {applied_, row_.term, row_.who}, std::move(found.entries)});
@@ -235,7 +232,8 @@ void replica::receive(std::string_view message, const fs::path& state, std::uint
   if (!state.empty()) received_ = state;
   if (consensus_->step(message) == heard::contradiction)
     throw storage_error(storage_errc::corrupt, "The replica in " + parts_.directory.string() +
-                                                   " has lost acknowledged entries; remove it from its cluster, and add it as a new one.");
+                                                   " has gone back in time, and has lost acknowledged entries" +
+                                                   storage::recovery_advice());
 }
 
 void replica::advance() {
@@ -274,7 +272,7 @@ void replica::begin(work w) {
   for (auto& m : w.send) send(std::move(m));
   for (const auto& read : w.reads) parts_.on_read(read);
   if (w.wanted_entries != 0) fetch(w.wanted_entries);
-  if (w.wanted_snapshot != 0) copy_state(w.wanted_snapshot);
+  if (w.wanted_snapshot != 0 && !withholds_snapshots()) copy_state(w.wanted_snapshot);
   if (w.number != 0) waiting_.push_back({w.number, std::move(w.send_when_durable)});
 }
 
@@ -336,6 +334,8 @@ void replica::close_state() {
   end_retention();
   copy_.reset();
   offered_.reset();
+  offered_damage_ = copy_damage::none;
+  mending_.reset();
   store_.reset();
 }
 
@@ -348,6 +348,34 @@ void replica::install(const snapshot_offer& offer) {
   row_ = {offer.of.term, offer.of.who, cluster};
   applied_ = last_ = offer.of.index;
   store_ = storage::make_replica_store(parts_.open_state(parts_.directory), place_, parts_.storage, *parts_.order);
+}
+
+mend_result replica::mend(const fs::path& copy, std::uint64_t index) {
+  assert_that(index <= applied_, "a copy takes no entry from an older state");
+  if (!mending_ || mending_->index != index) {
+    process::loop_pool::before_blocking();
+    mending_.reset();
+    fs::remove_all(mended_state());
+    if (!is_copy_of(copy, index)) return mend_result::no_copy;
+    storage::make_private_directories(mended_state());
+    storage::rename_durably(copy / storage::data_file_name, mended_state() / storage::data_file_name);
+    mending_ = std::make_unique<mending>();
+    mending_->index = index;
+    mending_->thread = in_background([this, &result = mending_->result](const std::stop_token& stop) {
+      try {
+        parts_.mend_copy(mended_state(), *store_, stop);
+        result = mend_result::intact;
+      } catch (const std::runtime_error& e) {
+        telemetry::log(telemetry::level::warn, "the leader's copy cannot repair a damaged replica", {{"reason", e.what()}});
+        result = is_corruption(e) ? mend_result::impossible : mend_result::no_copy;
+      }
+    });
+  }
+  const auto result = mending_->result.load();
+  if (result == mend_result::under_way) return result;
+  mending_.reset();
+  if (result != mend_result::intact) fs::remove_all(mended_state());
+  return result;
 }
 
 bool replica::repair(const fs::path& copy, std::uint64_t index, const std::function<void()>& before_replacing) {
@@ -402,7 +430,7 @@ bool replica::withholds_snapshots() const {
 }
 
 void replica::copy_state(std::uint64_t least) {
-  if (copy_ || withholds_snapshots()) return;
+  if (copy_) return;
   if (!fs::exists(offered_state() / storage::data_file_name)) offered_.reset();  // a purge deletes it
   // Reuse the last copy, even if partly transferred, as long as its membership is current and the log has all later entries.
   const bool is_suitable = offered_ && offered_->index >= least && offered_->who == row_.who && log_continues_from(offered_->index + 1);
@@ -416,7 +444,12 @@ void replica::copy_state(std::uint64_t least) {
       fs::remove_all(offered_state(), none);
       store_->copy_to(offered_state(), stop);
       const auto copied = parts_.storage.open_copy(offered_state());
-      if (!storage::find_damage(*copied, stop).empty()) mark_damaged();
+      if (!storage::find_damage(*copied, stop).empty()) {
+        mark_damaged();
+        copy.damage = copy_damage::located;
+      } else if (is_damaged()) {
+        copy.damage = copy_damage::unknown;
+      }
       const auto now = copied->read();
       const auto place = storage::read_state_position(*now);
       const auto row = now->get(table::applied, row_key);
@@ -424,16 +457,19 @@ void replica::copy_state(std::uint64_t least) {
         const auto as_copied = decode<replica_row>(*row);
         copy.made = snapshot_metadata{place->index, as_copied.term, as_copied.who};
       }
-    } catch (const std::runtime_error&) {}  // a follower that needs it asks again
+    } catch (const std::runtime_error& e) {  // a follower that needs it asks again
+      if (is_damaged() && is_corruption(e)) copy.damage = copy_damage::unknown;
+    }
     copy.over = true;
   });
 }
 
-std::optional<std::uint64_t> replica::verified_copy(std::uint64_t least) {
+std::optional<std::uint64_t> replica::copy_for_repair(std::uint64_t least) {
+  if (is_damaged() && offered_damage_ == copy_damage::none) offered_.reset();  // it is older than the finding
   const auto is_ready = [&] { return offered_ && offered_->index >= least && fs::exists(offered_state() / storage::data_file_name); };
-  if (!is_damaged() && !is_ready()) copy_state(least);
+  if (offered_damage_ != copy_damage::unknown && !is_ready()) copy_state(least);
   offer_copy();
-  return !is_damaged() && is_ready() ? std::optional(offered_->index) : std::nullopt;
+  return offered_damage_ != copy_damage::unknown && is_ready() ? std::optional(offered_->index) : std::nullopt;
 }
 
 std::jthread replica::in_background(const std::function<void(const std::stop_token&)>& task) const {
@@ -444,9 +480,10 @@ std::jthread replica::in_background(const std::function<void(const std::stop_tok
 
 bool replica::offer_copy() {
   if (!copy_ || !copy_->over) return false;
-  offered_ = withholds_snapshots() ? std::nullopt : copy_->made;
+  offered_ = copy_->made;
+  offered_damage_ = copy_->damage;
   copy_.reset();
-  if (offered_) consensus_->supply({*offered_, {}});
+  if (offered_ && !withholds_snapshots()) consensus_->supply({*offered_, {}});
   return true;
 }
 

@@ -71,16 +71,24 @@ enum class proposal_result : std::uint8_t {
   unknown,  ///< leadership was lost before a majority answered: it may or may not be committed
 };
 
+enum class mend_result : std::uint8_t {
+  under_way,
+  intact,
+  no_copy,     ///< it is not there, or the disk has failed: another copy may succeed
+  impossible,  ///< it has damage for which this replica has no remedy
+};
+
 struct replica_dependencies {
   consensus_options consensus;  ///< `id` is for make_replica: later it is what the disk says
   std::filesystem::path directory;
   storage::logged_options storage;  ///< with open_copy. Without `node_log`, advance() syncs the log of the directory
   /// Opens the state store in a directory, or makes it.
   std::function<std::shared_ptr<storage::store>(const std::filesystem::path&)> open_state;
+  /// As storage::mend_copy.
+  std::function<void(const std::filesystem::path& copy, const storage::store& own, const std::stop_token&)> mend_copy;
   bool copy_in_background = true;          ///< a state for a follower is copied on a thread of its own; false: by the call that needs it
   storage::commit_order* order = nullptr;  ///< of transactions on state()
-  bool only_member = false;                ///< all other members are out: make_only_member
-  timestamp started_at{};                  ///< of the process: make_replica notes it in a backup as the time of its restore
+  timestamp started_at{};  ///< of the process: make_replica notes it in a backup as the time of its restore; see also make_successor
   std::function<void(outgoing)> send;
   std::function<void(const read_state&)> on_read;  ///< answers consensus::read_index
   storage::waker on_durable = [] {};               ///< what awaits_disk() waited for has ended
@@ -100,18 +108,20 @@ void require_replica_or_closed(const replica_dependencies& parts);
 /// Throws storage_error.
 void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes = {});
 
-/// Turns a cleanly closed copy of a replica's state into the only member of the same cluster. Its term and index are far ahead, so nodes
-/// that knew the lost leader accept it. Throws storage_error.
-void make_successor(const replica_dependencies& parts);
-
-/// Recovers from the permanent loss of a majority: makes this replica, with its whole log, the only member of a new cluster. Changes
-/// acknowledged without it are lost, and the other replicas cannot rejoin. `first` writes the new cluster's first commit. Throws
+/// Turns a cleanly closed copy of a replica's state into the only member of the same cluster. Its term and index follow from
+/// `parts.started_at`, and are ahead of all that the lost replicas can have reached. So nodes that knew those accept it. Throws
 /// storage_error.
-void make_only_member(replica_dependencies parts, const std::function<void(storage::transaction&)>& first);
+void make_successor(const replica_dependencies& parts);
+/// Likewise for a replica that is waiting to join `cluster`, whose data are all lost. `first` writes its state.
+void make_empty_successor(const replica_dependencies& parts, std::uint64_t cluster,
+                          const std::function<void(storage::transaction&)>& first);
 
 /// Opens a stopped replica read-only, with its whole log, whose last entries may be uncommitted. Returns nullptr if the directory has no
 /// replica. Throws storage_error as the replica would.
 std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts);
+
+/// Nothing: the state is not a replica's.
+std::optional<replica_row> read_replica_row(const storage::snapshot& state);
 
 /// Whether this state is of a replica that has become a member of a cluster.
 bool has_joined_cluster(const storage::snapshot& state);
@@ -154,10 +164,14 @@ class replica {
   /// A damaged replica sends no snapshots, unless its shard cannot commit without one.
   bool is_damaged() const noexcept { return *parts_.is_damaged; }
   void mark_damaged() const noexcept { *parts_.is_damaged = true; }
-  /// The index of a verified copy of the state in offered_state(), which is `least` or higher. If there is none, it begins to make one: ask
-  /// again later.
-  std::optional<std::uint64_t> verified_copy(std::uint64_t least);
+  /// The index of a copy of the state in offered_state(), which is `least` or higher. If there is none, it begins to make one: ask again
+  /// later. A damaged replica has one only if checksums show where the damage is.
+  std::optional<std::uint64_t> copy_for_repair(std::uint64_t least);
   std::filesystem::path offered_state() const { return parts_.directory / "offered"; }
+  /// Moves another replica's copy as of `index`, which this one has applied, to mended_state(). There it verifies the copy, and replaces
+  /// its damaged entries by its own. Call it again while that is under way. Throws storage_error.
+  mend_result mend(const std::filesystem::path& copy, std::uint64_t index);
+  std::filesystem::path mended_state() const { return parts_.directory / "mended"; }
   /// Replaces a damaged state by another replica's copy as of `index`, which this one has applied. It keeps its id, its vote and its log.
   /// `before_replacing` is called when the old state is closed. Afterwards, destroy the replica and reopen it. Returns false, and changes
   /// nothing, if the copy or the entries after it are not there. Throws storage_error.
@@ -176,9 +190,21 @@ class replica {
     std::vector<message> messages;
   };
 
+  enum class copy_damage : std::uint8_t {
+    none,
+    located,  // by checksums
+    unknown,  // the state cannot be copied, or it may differ from the majority
+  };
+  struct mending {
+    std::uint64_t index = 0;
+    std::atomic<mend_result> result{mend_result::under_way};
+    std::jthread thread;
+  };
+
   /// A snapshot in progress for a follower.
   struct state_copy {
     std::optional<snapshot_metadata> made;
+    copy_damage damage = copy_damage::none;
     std::atomic<bool> over{false};
     std::jthread thread;
   };
@@ -224,7 +250,9 @@ class replica {
   std::optional<retention> retention_;
   std::unique_ptr<state_copy> copy_;
   std::optional<snapshot_metadata> offered_;  // what is in offered_state()
-  std::optional<consensus> consensus_;        // from the end of the constructor on
+  copy_damage offered_damage_ = copy_damage::none;
+  std::unique_ptr<mending> mending_;
+  std::optional<consensus> consensus_;  // from the end of the constructor on
 };
 
 }  // namespace crema::cluster

@@ -37,7 +37,7 @@ logged_options log_options_of(const node_store_options& options) {
 std::unique_ptr<store> compose_node_store(std::shared_ptr<store> state, const std::filesystem::path& directory,
                                           node_store_options options) {
   options.log.purge.directory = directory;
-  options.log.purge.leftovers = {directory / "log.lost", directory / base_backup_directory_name};
+  options.log.purge.leftovers = {directory / replaced_directory_name, directory / base_backup_directory_name};
   auto logged = make_logged_store(make_packed_store(std::move(state)), log_directory_of(directory), log_options_of(options));
   if (options.filter_bytes == 0) return logged;
   return make_filtered_store(std::move(logged), options.filter_bytes, learning::in_background, options.filter_learnt);

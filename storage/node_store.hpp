@@ -13,6 +13,9 @@ namespace crema::storage {
 /// In a data directory: the copy that continuous backup is sending.
 inline constexpr const char* base_backup_directory_name = "base-backup";
 
+/// In a data directory: the files that `crema recover` has replaced.
+inline constexpr const char* replaced_directory_name = "replaced";
+
 /// The log's options, including those derived from the other options.
 logged_options log_options_of(const node_store_options& options);
 

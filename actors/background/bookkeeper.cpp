@@ -5,6 +5,7 @@
 #include "actors/background/duty_names.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 
@@ -13,6 +14,7 @@ namespace {
 constexpr milliseconds count_every{200};
 constexpr milliseconds write_down_every{5000};  // a restart recounts the events since the last checkpoint
 constexpr milliseconds read_again_after{1000};
+constexpr int settlement_attempts_max = 50;  // one in each count_every
 constexpr auto books_reader = "The bookkeeper";
 
 struct read_journal_on {};
@@ -20,6 +22,11 @@ struct something_waits {};
 struct count_now {};
 struct exchange_now {};
 struct write_down_now {};
+struct waiting_settlement {
+  settle_numbers asked;
+  std::vector<std::uint64_t> owed = {};
+  int attempts = 0;
+};
 
 class bookkeeper : public base_actor {
  public:
@@ -41,7 +48,8 @@ class bookkeeper : public base_actor {
                     will_exchange_ = false;
                     exchange();
                   },
-                  [this](write_down_now) { write_down(); });
+                  [this](write_down_now) { write_down(); }, [this](const settle_numbers& s) { settle({s}); },
+                  [this](const waiting_settlement& w) { settle(w); });
   }
 
   void on_exit() override { shared_.journal.remove_listener(listener_); }
@@ -93,6 +101,35 @@ class bookkeeper : public base_actor {
     write_down_later();
     exchange_later();
   } catch (const decode_error& e) { shared_.unreadable.report(books_reader, b.from, e.what()); }
+
+  void settle(waiting_settlement w) {
+    if (shared_.books.has_caught_up(w.owed)) {
+      if (const auto differing = shared_.books.compare(w.asked.numbers, w.asked.writes_off))
+        return w.asked.writes_off ? write_off(*differing, w.asked) : w.asked.done(refusal_to_resolve(*differing));
+      if (!is_reading_) read_journal();
+    }
+    if (++w.attempts < settlement_attempts_max) return send_after(this, count_every, std::move(w));
+    w.asked.done(rejection::overloaded("The books are not up to date yet; try again."));
+  }
+
+  std::optional<rejection> refusal_to_resolve(const std::vector<book_sums::number_difference>& differing) const {
+    for (const auto& d : differing) {
+      if (d.amount == 0) continue;
+      const auto& book = shared_.system.books[d.book];
+      return rejection::conflict("The book '" + book.name + "' does not balance: for " + shared_.system.contexts[book.context].name + "/" +
+                                 std::to_string(d.number) + ", " + book.left + " minus " + book.right + " is " + std::to_string(d.amount) +
+                                 ". Correct that first, or write the item off.");
+    }
+    return std::nullopt;
+  }
+
+  void write_off(const std::vector<book_sums::number_difference>& accepted, const settle_numbers& asked) {
+    if (!accepted.empty()) write_down();  // an older checkpoint may have these numbers in groups
+    append_request request{.on_durable = {[done = asked.done] { done({}); }}};
+    for (const auto& d : accepted)
+      request.derived.meta.push_back(storage::accepted_difference_entry(shared_.system, d, shared_.time.wall()));
+    shared_.journal.append(std::move(request));
+  }
 
   void write_down_later() {
     if (shared_.books.changes() == written_changes_ || std::exchange(will_write_, true)) return;

@@ -21,6 +21,13 @@ struct bookkeeper_dependencies : shard_dependencies {
   telemetry::duty_progress& duties;
 };
 
+/// A step of a settlement (core/queries/settlement.hpp). It waits for a limited time until the books are up to date.
+struct settle_numbers {
+  std::vector<book_sums::number_difference> numbers;  ///< their amounts are ignored
+  bool writes_off = false;                            ///< false: refuses if one of them does not balance
+  std::function<void(std::optional<rejection>)> done;
+};
+
 /// `parent` monitors it.
 caf::actor spawn_bookkeeper(base_actor& parent, const bookkeeper_dependencies& shared);
 

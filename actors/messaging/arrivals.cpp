@@ -8,7 +8,6 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/layout/lost_records.hpp"
 
 namespace crema::actors {
 
@@ -29,9 +28,9 @@ class arrivals : public base_actor {
 
   caf::behavior make_behavior() override {
     shared_.journal.after_durable(this, predecessor_is_on_disk{});
-    return handle([this](predecessor_is_on_disk) { begin(); },
+    return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
                   [this](const incoming_batch& a) {
-                    if (is_ready_ && shared_.dispatcher.has_capacity(index_of(a.what))) take(a);
+                    if (is_ready_ && (a.was_lost || shared_.dispatcher.has_capacity(index_of(a.what)))) take(a);
                     gate_.proceed();
                   },
                   [this](const timer_clearance& wanted) {
@@ -51,17 +50,6 @@ class arrivals : public base_actor {
 
  private:
   std::uint16_t index_of(const message_batch& b) const { return index_of_context(shared_.types, to_number(b.context)); }
-
-  void begin() {
-    for (auto& [key, lost] : storage::read_lost_arrivals(*shared_.store.read())) {
-      if (!take({{lost.from, shared_.settings.place.shard, lost.context, {}, std::move(lost.messages)}, [](const batch_receipt&) {}}))
-        return;
-      append_request done;
-      done.derived.meta.emplace_back(key, "");
-      shared_.journal.append(std::move(done));
-    }
-    is_ready_ = true;
-  }
 
   void keep_asking() {
     if (gate_.is_asking() && !std::exchange(will_ask_, true)) send_after(this, timer_gate::ask_every, ask_senders_again{});
@@ -95,20 +83,18 @@ class arrivals : public base_actor {
     return true;
   }
 
-  // Returns whether all is recorded.
-  bool take(const incoming_batch& a) {
+  void take(const incoming_batch& a) {
     const auto& b = a.what;
     std::vector<storage::stored_message> fresh;
     const bool is_readable = decode(b, fresh);
     std::erase_if(fresh, [&](const auto& m) { return m.ref.id <= last_from(b.from, b.context); });
-    if (!record(b, std::move(fresh))) return quit(), false;
-    if (!is_readable) return false;
+    if (!record(b, std::move(fresh))) return quit();
+    if (!is_readable) return;
     const auto confirm = [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
       receipt.next_sequence = log.durable();
       done(receipt);
     };
     shared_.journal.append({.on_durable = {confirm}});
-    return true;
   }
 
   // Returns false if the journal refuses.

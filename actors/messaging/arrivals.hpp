@@ -18,6 +18,7 @@ namespace crema::actors {
 struct incoming_batch {
   message_batch what;
   std::function<void(const batch_receipt&)> done;
+  bool was_lost = false;  ///< they have arrived before, so runtime.outboxMax does not hold them back
 };
 
 struct arrivals_dependencies : timer_gate_dependencies {

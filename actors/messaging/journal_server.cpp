@@ -60,13 +60,14 @@ class journal_server : public base_actor {
     shared_.send_to_shard({shared_.settings.place.shard, to, journal_piece::context, {}, piece.encode()});
   }
 
+  // A reverted shard has records of its own among the lost ones. A piece that ended there would make its reader start over.
   std::optional<journal_piece> read(const journal_request& request) const {
     const auto now = shared_.store.read();
     journal_piece piece{request.reader, request.position, request.round, request.position, storage::next_sequence(*now)};
     if (piece.is_last()) return piece;
     storage::journal_follower log(shared_.types, request.position);
     const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
-      if (piece.records.size() >= piece_bytes_max) return false;
+      if (piece.records.size() >= piece_bytes_max && !storage::has_read_lost_records(*now, raw.sequence)) return false;
       piece.add(raw.sequence, raw.partition, raw.body);
       return true;
     });

@@ -18,6 +18,7 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 
@@ -118,6 +119,7 @@ json json_of(const book_declaration& book, const counted_books::book& counted, c
          {"broken", s.broken},
          {"differences", std::move(differences)}};
   if (s.groups > 0) j["groups"] = s.groups;
+  if (s.written_off > 0) j["writtenOff"] = {{"numbers", s.written_off}, {"difference", s.written_off_amount}};
   return j;
 }
 
@@ -131,7 +133,7 @@ void add_comparison(json& book, const telemetry::duty& comparison, timestamp now
 // Whether the book belongs to an unused context and has counted no event.
 bool is_idle(const services& shared, const book_declaration& book, const book_sums::summary& s) {
   const auto is_unused = [&](const book_entry& e) { return !shared.system.recorder_of(*e.event)->is_used(shared.settings.system); };
-  return s.balanced() && s.left == 0 && std::ranges::any_of(book.entries, is_unused);
+  return s.balanced() && s.left == 0 && s.right == 0 && std::ranges::any_of(book.entries, is_unused);
 }
 
 json journal_health(const journal& j) {
@@ -266,6 +268,35 @@ void add_states_health(json& components, const services& shared) {
   }
 }
 
+void add_losses_health(json& components, const storage::store& of) try {
+  if (storage::has_open_items(*of.read()))
+    components["losses"] = {{"status", "DEGRADED"}, {"problems", json::array({storage::describe_open_items()})}};
+} catch (const storage::storage_error&) {}  // the scrub reports it
+
+static json json_of_items(const std::vector<storage::loss_item>& items) {
+  auto all = json::array();
+  for (const auto& [id, at, lost_by, aggregates, numbers, settled] : items) {
+    all.push_back({{"id", id}, {"at", to_iso_text(at)}, {"lostBy", lost_by}, {"aggregates", aggregates}, {"numbers", numbers}});
+    if (!settled) continue;
+    all.back()["settlement"] = {{"how", settled->is_written_off ? "writtenOff" : "resolved"},
+                                {"at", to_iso_text(settled->at)},
+                                {"by", settled->by},
+                                {"reason", settled->reason}};
+  }
+  return all;
+}
+
+json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id) {
+  const auto open = storage::read_open_items(now, system, id);
+  return {{"open", json_of_items(open.items)}, {"complete", open.is_complete}};
+}
+
+json losses_report(const system_declaration& system, const storage::snapshot& now) {
+  auto report = open_items_report(system, now, {});
+  report["settled"] = json_of_items(storage::read_settled_items(now));
+  return report;
+}
+
 // The first shard of the context for which this holds.
 static std::optional<shard_id> find_shard(const services& shared, const context_declaration& c,
                                           const std::function<bool(shard_id)>& holds) {
@@ -294,6 +325,7 @@ void add_shards_health(json& components, const services& shared) {
   for (shard_id to = 0; to < in.shards; ++to)
     if ((shared.open_circuits >> to & 1U) != 0) components["asks"]["openCircuits"].push_back(to);
   if (components.contains("asks")) components["asks"]["status"] = "UP";
+  if (shared.partners && shared.partners->is_recovering()) components["recovery"]["waitsFor"] = shared.partners->awaited_names();
   if (const auto problems = shared.unreadable.problems(); !problems.empty())
     components["versions"] = {{"status", "DEGRADED"}, {"problems", problems}};
 }

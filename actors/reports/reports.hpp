@@ -60,6 +60,11 @@ void add_builds_health(nlohmann::json& components, const std::vector<storage::bu
 void add_states_health(nlohmann::json& components, const services& shared);
 /// With several shards, adds `asks`: the shards that do not answer this one. It is UP, because another shard is the cause.
 void add_shards_health(nlohmann::json& components, const services& shared);
+/// Adds `losses` while items are open.
+void add_losses_health(nlohmann::json& components, const storage::store& of);
+/// `id`: only that item; empty: all.
+nlohmann::json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id);
+nlohmann::json losses_report(const system_declaration& system, const storage::snapshot& now);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);
 /// As shard_operations::survey_actors(). `owner`: of the shard's jobs.

@@ -6,6 +6,7 @@
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/layout/lost_records.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 
@@ -29,6 +30,7 @@ counted_books::counted_books(const locator& locations, const type_catalog& types
     peers_[shard_].has_more = false;
   }
   try {
+    storage::load_accepted_differences(*from.read(), locations.system, sums_);
     const auto stored = storage::stored_books::read(*from.read(), locations.system);
     if (!stored || !sums_.decode(stored->sums)) return;  // the system may declare other books now
     log_.seek(stored->position);
@@ -83,12 +85,12 @@ void counted_books::catch_up() {
 }
 
 // Requires mutex_.
-void counted_books::start_over() {
-  sums_.decode(book_sums(locations_.system, locations_.settings.books_open_max).encode());
+void counted_books::start_over(bool ungroups) {
+  sums_.clear(ungroups);
   log_.seek(1);
   began_ = {};
   peers_.assign(peers_.size(), {});
-  peers_[shard_].has_more = false;
+  if (!peers_.empty()) peers_[shard_].has_more = false;
 }
 
 template <class Count>
@@ -203,7 +205,8 @@ std::optional<journal_piece> counted_books::serve(shard_id to, const journal_req
   log.skip_damage([](const std::exception&) {});  // the other shard's book then lacks these amounts
   auto left = counted_records_per_turn;
   const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
-    if (left-- == 0) return false;
+    if (left == 0 && !storage::has_read_lost_records(*now, raw.sequence)) return false;  // as in journal_server
+    left -= std::min<std::size_t>(left, 1);
     if (!has_same_books || has_amount_for(to, raw)) piece.add(raw.sequence, raw.partition, raw.body);
     return true;
   });
@@ -226,6 +229,33 @@ counted_books::view counted_books::look(timestamp now, std::chrono::seconds pend
     v.books.push_back({sums_.of(i, before, listed_max), before, is_local || (has_all && has_given_all)});
   }
   return v;
+}
+
+bool counted_books::has_caught_up(std::vector<std::uint64_t>& owed) {
+  const std::lock_guard lock(mutex_);
+  catch_up();
+  if (log_.is_behind()) return false;
+  for (auto i = owed.size(); i < peers_.size(); ++i) owed.push_back(peers_[i].owed_before);
+  for (std::size_t i = 0; i < peers_.size(); ++i)
+    if (peers_[i].has_more || peers_[i].confirmed < std::min(owed[i], peers_[i].owed_before)) return false;  // less after start_over()
+  return true;
+}
+
+std::optional<std::vector<book_sums::number_difference>> counted_books::compare(std::vector<book_sums::number_difference> numbers,
+                                                                                bool accepts) {
+  const std::lock_guard lock(mutex_);
+  for (auto& n : numbers) {
+    const auto amount = sums_.difference_of(n.book, n.number);
+    if (!amount) {
+      start_over(true);
+      return std::nullopt;
+    }
+    n.amount = *amount;
+  }
+  std::erase_if(numbers, [&](const auto& n) { return n.amount == sums_.accepted_of(n.book, n.number); });
+  if (accepts)
+    for (const auto& n : numbers) sums_.accept(n);
+  return numbers;
 }
 
 storage::stored_books counted_books::checkpoint() {

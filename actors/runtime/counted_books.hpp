@@ -65,6 +65,13 @@ class counted_books {
   view look(timestamp now, std::chrono::seconds pending, std::size_t listed_max = 0);
   storage::stored_books checkpoint();
 
+  /// Whether this shard has counted all that it knows of, and the others have counted what it owed them at first. Under load, there is
+  /// always more. `owed` is empty in the first call, and keeps that state.
+  bool has_caught_up(std::vector<std::uint64_t>& owed);
+  /// Returns those of the numbers whose difference is not the accepted one, and with `accepts` accepts it. Nothing: a number is in a group,
+  /// so the books must be counted again, by read_journal().
+  std::optional<std::vector<book_sums::number_difference>> compare(std::vector<book_sums::number_difference> numbers, bool accepts);
+
  private:
   struct peer : storage::stored_books::peer {
     std::uint64_t confirmed = 0;  // it has counted this shard's records before this sequence
@@ -75,7 +82,7 @@ class counted_books {
     void note_owed(std::uint64_t sequence);
   };
 
-  void start_over();
+  void start_over(bool ungroups = false);
   void count_own(const storage::journal_record& r);
   template <class Count>
   static void count_events(const storage::journal_record& r, const Count& count);

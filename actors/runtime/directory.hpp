@@ -33,7 +33,7 @@ class directory {
   handle_slot& relay(storage::lane where) { return relays_[where.context * shards_ + *storage::destination_shard(where)]; }
   handle_slot& global_projector(std::uint16_t view) { return global_projectors_[view]; }
   handle_slot admission, timers, housekeeper, bookkeeper, builder, fault_injector;
-  handle_slot arrivals, reference_copier, ask_client, ask_server, journal_server;  ///< only with several shards
+  handle_slot arrivals, reference_copier, ask_client, ask_server, journal_server, recovery;  ///< only with several shards
   synchronized<suspension_ptr> suspension;
   /// Requests with one of these personal texts are refused, because they would keep an erasure from ending. Null: there are none.
   synchronized<std::shared_ptr<const std::set<std::string, std::less<>>>> names_being_erased;
@@ -51,7 +51,7 @@ class directory {
     for (auto* all : {&partitions_, &bulkheads_, &calls_, &sweepers_, &projectors_, &relays_, &global_projectors_})
       for (auto& slot : *all) slot.set({});
     for (auto* slot : {&admission, &timers, &housekeeper, &bookkeeper, &builder, &fault_injector, &arrivals, &reference_copier, &ask_client,
-                       &ask_server, &journal_server})
+                       &ask_server, &journal_server, &recovery})
       slot->set({});
   }
 

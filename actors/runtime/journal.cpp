@@ -229,6 +229,7 @@ bool journal::advance_commit(const storage::waker& wake) {
         return s.record || !s.changes.empty() || !s.meta.empty() || !s.replacements.empty();
       });
       if (c.changing > 0) c.tx = log_.prepare(c.of.steps);
+      if (c.tx && extend_) extend_(*c.tx);
     }
     const auto is_awaited = [](const auto& w) { return !w.deferrable; };
     if (c.tx ? !c.tx->try_commit(wake) : confirm_ && std::ranges::any_of(c.of.waiters, is_awaited) && !confirm_(wake)) return false;

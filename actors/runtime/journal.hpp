@@ -103,6 +103,8 @@ class journal {
 
   /// `confirm` runs before responses that need no write. It is called as transaction::try_commit() is. Set it before the start.
   void confirm_by(std::function<bool(const storage::waker&)> confirm) { confirm_ = std::move(confirm); }
+  /// `add` may write to each commit. Set it before the start.
+  void extend_commits_by(std::function<void(storage::transaction&)> add) { extend_ = std::move(add); }
   bool confirms() const noexcept { return confirm_ != nullptr; }
 
   /// The threads must outlive the journal.
@@ -162,6 +164,7 @@ class journal {
   std::atomic<bool> failed_{false};
   std::function<void(const std::string&)> on_failure_;
   std::function<bool(const storage::waker&)> confirm_;
+  std::function<void(storage::transaction&)> extend_;
   std::mutex listeners_mutex_;
   std::map<int, listener> listeners_;
   int next_listener_ = 0;

@@ -14,6 +14,7 @@ struct message_batch {
   stored_id context{};
   storage::message_id last;  ///< the id of the last message
   std::string messages;      ///< encode_message() of each
+  std::string stamp{};       ///< see partner_shards
 };
 
 /// Confirms that the receiving shard has recorded the batch and all earlier ones. Resending a batch has no further effect.
@@ -22,6 +23,7 @@ struct batch_receipt {
   stored_id context{};
   storage::message_id last;
   std::uint64_t next_sequence = 0;  ///< in the receiving shard; the sender consumes the messages after it, so no cut loses them
+  std::string stamp{};              ///< see partner_shards
 };
 
 }  // namespace crema::actors

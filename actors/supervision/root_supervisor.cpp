@@ -18,6 +18,7 @@
 #include "actors/messaging/ask_server.hpp"
 #include "actors/messaging/journal_server.hpp"
 #include "actors/messaging/reference_copier.hpp"
+#include "actors/messaging/shard_recovery.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/layout/layout.hpp"
@@ -25,6 +26,8 @@
 namespace crema::actors {
 
 namespace {
+
+struct shard_is_recovered {};
 
 // The root of the tree: one supervisor per context, the admission queue, the timers, the housekeeper, the builder and, where they are
 // needed, the bookkeeper, the schedules, the fault keeper, and the actors that talk to other shards. Exceeding its restart
@@ -53,10 +56,12 @@ class root_supervisor : public supervisor {
       all.push_back({"askClient", &shared_.directory.ask_client});
       all.push_back({"askServer", &shared_.directory.ask_server});
       all.push_back({"journalServer", &shared_.directory.journal_server});
+      all.push_back({"recovery", &shared_.directory.recovery});
     }
     supervise(std::move(all));
-    for (std::size_t i = 0; i < children().size(); ++i) start(i);
-    return supervising([this](context_switch& m) { switch_context(std::move(m)); }, [this](faults_changed) { notify_of_faults(); },
+    start_children();
+    return supervising([this](shard_is_recovered) { start_children(); }, [this](context_switch& m) { switch_context(std::move(m)); },
+                       [this](faults_changed) { notify_of_faults(); },
                        [this](waiting_change& m) {
                          const auto& context = children()[m.context].handle;
                          context ? send_to(context, std::move(m)) : m.skip_all(context_in_transition());
@@ -71,6 +76,15 @@ class root_supervisor : public supervisor {
   const char* name() const override { return "crema.root"; }
 
  private:
+  // A recovering shard decides nothing, and allocates no number.
+  void start_children() {
+    const bool is_recovering = shared_.partners && shared_.partners->is_recovering();
+    for (std::size_t i = 0; i < children().size(); ++i)
+      if (const auto& c = children()[i];
+          !c.handle && (!is_recovering || c.slot == &shared_.directory.arrivals || c.slot == &shared_.directory.recovery))
+        start(i);
+  }
+
   caf::actor spawn_child(std::size_t i) override {
     if (is_context(i)) return spawn_context_supervisor(*this, shared_, shared_.system.contexts[i], !shared_.contexts[i].stopped);
     auto& s = shared_;
@@ -87,6 +101,12 @@ class root_supervisor : public supervisor {
       return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.send_to_shard, s.open_circuits, s.is_shard_down});
     if (which == "askServer") return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.directory, s.send_to_shard});
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, s.send_to_shard});
+    if (which == "recovery") {
+      const auto tell = [self = caf::actor_cast<caf::actor_addr>(this)] {
+        send_to(caf::actor_cast<caf::actor>(self), shard_is_recovered{});
+      };
+      return spawn_shard_recovery(*this, {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, tell});
+    }
     if (which == "references") return spawn_reference_copier(*this, {s, *s.references, s.send_to_shard, s.directory.reference_copier});
     if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
     const eraser_dependencies for_eraser{s,          s.records, *s.references, s.directory, s.send_to_shard, s.unpurged_copy, s.dispatcher,

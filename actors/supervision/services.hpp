@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@
 #include "actors/runtime/locator.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/partner_shards.hpp"
 #include "actors/runtime/record_ages.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
@@ -70,6 +72,7 @@ struct services : shard_dependencies {
   std::vector<synchronized<global_view_status>> global_views;  ///< by view
   std::atomic<std::uint64_t> open_circuits{0};                 ///< a bit for each shard to which asks are refused
   unreadable_input unreadable{system, settings.place.shards};
+  std::optional<partner_shards> partners;  ///< only with several shards; set before any actor runs
   std::atomic<bool> closing{false};
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};

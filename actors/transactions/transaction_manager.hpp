@@ -45,6 +45,8 @@ class transaction_manager {
   transaction_manager(const step_dependencies& shared, telemetry::metrics& metrics);
   /// Once, before any actor runs: takes over the intents and verdicts of earlier runs.
   void recover();
+  /// Before any chain has begun here: its id will differ from those of all chains that were lost with the journal's end.
+  void begin_epoch() noexcept { epoch_ = shared_.journal.durable(); }
   /// Once, after all actors have terminated.
   void clear();
 
@@ -170,7 +172,7 @@ class transaction_manager {
   void add_conflicts(const chain_ptr& c, std::uint8_t conflicts);
 
   const step_dependencies& shared_;
-  const std::uint64_t epoch_;
+  std::uint64_t epoch_;
   std::atomic<std::uint64_t> last_number_{0};
   std::vector<telemetry::counter> waits_;  // by context
   const telemetry::counter repeats_, dropped_, broken_promises_;

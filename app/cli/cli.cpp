@@ -160,15 +160,16 @@ struct arguments {
   event_options events;
   std::string traced, actors;
   bool mermaid = false;
-  bool rebuild_views = false, dry_run = false, repair = false, yes = false, replay = false;
+  bool rebuild_views = false, dry_run = false, yes = false, replay = false;
   std::string directory, restore_to;
   std::uint32_t shards = 0;
   std::string contexts;
   std::vector<std::string> microservices;
-  std::string only;
+  std::vector<std::string> recovered;
   std::optional<std::uint32_t> shard;
   std::string action = "list";
   backlog_options backlog;
+  settlement_options settlement;
   call_options call;
   fault_options fault;
   std::optional<std::uint64_t> fault_id;
@@ -198,9 +199,11 @@ class command_line {
     add_trace();
     add_verify();
     add_backup();
+    add_recover();
     add_check_upgrade();
     add_forget();
     add_dead_letters();
+    add_losses();
     add_faults();
     add_config();
     for (const auto& command : does.module_commands) add_of_module(command);
@@ -325,8 +328,8 @@ class command_line {
     const auto is_one_of = [&](std::initializer_list<std::string_view> names) { return std::ranges::count(names, command) > 0; };
     if (is_one_of({"serve", "config", "cluster", "new", "version"})) return "Setup commands";
     if (is_one_of({"health", "supervisors", "actors", "holds", "schedules", "books", "events", "trace"})) return "Inspection commands";
-    if (is_one_of({"context", "outbox", "calls", "deadletters"})) return "Repair commands";
-    if (is_one_of({"export", "verify", "backup", "restore", "check-upgrade", "forget"})) return "Data commands";
+    if (is_one_of({"context", "outbox", "calls", "deadletters", "losses"})) return "Repair commands";
+    if (is_one_of({"export", "verify", "backup", "restore", "recover", "check-upgrade", "forget"})) return "Data commands";
     if (is_one_of({"certs", "token", "key", "audit"})) return "Security commands";
     if (is_one_of({"fault", "drill"})) return "Testing commands";
     return "Other commands";
@@ -464,10 +467,6 @@ class command_line {
           add_remote(group, what.name.c_str(), what.help.c_str(), [this, what] { return change_node(node(), args_.node_name, what); });
       c.add_option("NODE", args_.node_name, "Name of the node")->required();
     }
-    auto& o = add_command(group, "recover", "Turn a node into a single-node cluster after a majority is permanently lost",
-                          [this] { return actions_.recover(settings(), args_.yes); });
-    o.add_flag("--yes", args_.yes, "Perform the recovery instead of describing it");
-    take_settings(o);
     group.footer("Examples:\n  crema cluster status --watch\n  crema cluster drain n2");
   }
 
@@ -694,11 +693,9 @@ class command_line {
 
   void add_verify() {
     auto& c = add_command(app_, "verify", "Check a data directory: format, checksums, state against journal", [this] {
-      return actions_.verify({args_.system, settings(), args_.rebuild_views, args_.json, args_.repair, args_.yes});
+      return actions_.verify({args_.system, settings(), args_.rebuild_views, args_.json});
     });
     c.add_flag("--rebuild-views", args_.rebuild_views, "Also rebuild every view from the journal and compare it");
-    auto* const repair = c.add_flag("--repair", args_.repair, "Report the data loss from truncating a damaged log");
-    c.add_flag("--yes", args_.yes, "Truncate the log; the removed part is saved in log.lost")->needs(repair);
     c.add_flag("--json", args_.json, "Print JSON");
     take_system(c, "--system");
     take_settings(c);
@@ -709,7 +706,6 @@ class command_line {
         "Examples:\n"
         "  crema verify --data ./data\n"
         "  crema verify --rebuild-views\n"
-        "  crema verify --repair --data ./data               then --yes, or a backup\n"
         "  crema verify --json | jq .faults");
   }
 
@@ -736,10 +732,6 @@ class command_line {
         ->type_name("SPLIT")
         ->delimiter(',')
         ->allow_extra_args(false);
-    r.add_option("--only", args_.only,
-                 "Restore only this shard or microservice, whose replicas are all lost, for a cluster that still runs")
-        ->type_name("SHARD|NAME")
-        ->excludes("--to", "--shards", "--microservices", "--replay");
     take_system(r, "--system");
     take_settings(r);
     r.footer(
@@ -755,8 +747,33 @@ class command_line {
         "  crema restore /var/backups/crema-1 --to 4711 --dry-run\n"
         "  crema restore /mnt/archive/crema-1 --data ./data-new --erasures ./data/erasures\n"
         "  crema restore ./data --data ./data-3 --shards 3            split one node's data into three shards\n"
-        "  crema restore ./data --data ./split --microservices each   one directory for each context\n"
-        "  crema restore s3://bucket/live --data ./n3 --only 2         one lost shard, while the others run");
+        "  crema restore ./data --data ./split --microservices each   one directory for each context");
+  }
+
+  void add_recover() {
+    auto& c = add_command(app_, "recover", "Bring back a shard or microservice whose data are damaged, lost or reverted", [this] {
+      return actions_.recover({settings(), args_.directory, args_.recovered, args_.yes});
+    });
+    c.add_option("--from", args_.directory, "A single or continuous backup; default: backup.url")->type_name("BACKUP");
+    c.add_option("--shard", args_.recovered,
+                 "A microservice, a shard's number, or coordination; may be repeated. Default: those in the directory, or cluster.contexts")
+        ->type_name("NAME|N")
+        ->allow_extra_args(false);
+    c.add_flag("--yes", args_.yes, "Recover. Without it, only print what would be kept and lost");
+    take_system(c, "--system");
+    take_settings(c);
+    c.footer(
+        "Stop this node first; other microservices and shards keep running. If a majority of the shard's replicas still runs,\n"
+        "you do not need this command: start the node with an empty directory.\n"
+        "It compares the directory (its data file and the intact part of its log) with the backup, and keeps the one that goes further.\n"
+        "The node becomes the only member of the shard, in a new history. The former files are kept in the folder 'replaced'.\n"
+        "Then start the node as usual, and settle what was lost with crema losses. See docs/operate/recover.md.\n"
+        "Exit code 1: nothing was recovered, also because --yes is missing.\n"
+        "Examples:\n"
+        "  crema recover --data ./data                   a damaged log, a reverted volume, or the last node of a cluster\n"
+        "  crema recover --data ./data --yes\n"
+        "  crema recover --data ./data --from s3://bucket/live --shard {other} --yes    a microservice has lost its disk\n"
+        "  crema recover --data ./n3 --from /var/backups/crema-1 --shard 2 --yes");
   }
 
   void add_check_upgrade() {
@@ -806,6 +823,25 @@ class command_line {
         "  crema deadletters replay 3\n"
         "  crema deadletters replay --context {other} --error timeout --dry-run\n"
         "  crema deadletters drop --older-than 30d");
+  }
+
+  void add_losses() {
+    auto& group = add_group("losses", "List and settle the open items that a loss of records has left");
+    auto& o = args_.settlement;
+    add_remote(group, "list", "List the open items and the settlements", [this] { return show_losses(node()); });
+    auto& resolve = add_remote(group, "resolve", "Close an item that has been corrected, so that its books balance",
+                               [this] { return settle_losses(node(), "resolve", args_.settlement); });
+    resolve.add_option("ID", o.id, "The item, as the list shows it")->required();
+    resolve.add_option("--reason", o.reason, "What was done; it is recorded");
+    auto& write_off = add_remote(group, "write-off", "Close an item, and accept its differences in the books",
+                                 [this] { return settle_losses(node(), "write-off", args_.settlement); });
+    write_off.add_option("ID", o.id, "The item, as the list shows it");
+    write_off.add_flag("--all", o.all, "All open items")->excludes("ID");
+    write_off.add_option("--reason", o.reason, "Why; it is recorded")->required();
+    group.footer(
+        "Examples:\n"
+        "  crema losses list\n"
+        "  crema losses write-off --all --reason 'Lost with a disk'");
   }
 
   void add_faults() {
@@ -885,7 +921,6 @@ class command_line {
     const bool names_system = app_.get_subcommand("restore")->count("--system") > 0;
     restore_options o{names_system ? args_.system : "", settings(), args_.directory, {}, {}, args_.dry_run, args_.erasures, args_.shards};
     o.replay = args_.replay;
-    o.only = args_.only;
     o.microservices = args_.microservices;
     if (args_.restore_to.empty()) return o;
     const auto* end = args_.restore_to.data() + args_.restore_to.size();

@@ -1,5 +1,5 @@
 // The command line of every program. It reads arguments and settings, speaks to a running node over HTTP, and leaves what needs actors
-// or storage (serve, verify, restore) to callbacks of app/serve/serve.cpp.
+// or storage (serve, verify, restore, recover) to callbacks of app/serve/serve.cpp.
 #pragma once
 
 #include <cstdint>
@@ -30,8 +30,6 @@ struct verify_options {
   config::values settings;  ///< data.directory is what to verify
   bool rebuild_views = false;
   bool json = false;
-  bool repair = false;  ///< only reports what repairing a damaged log would lose
-  bool yes = false;     ///< with `repair`: truncates the log
 };
 
 struct restore_options {
@@ -45,7 +43,13 @@ struct restore_options {
   std::uint32_t shards = 0;                     ///< the new shard count, of each microservice if there are any; 0: unchanged
   std::vector<std::string> microservices = {};  ///< the new groups, or "each", or "none"; empty: unchanged
   bool replay = false;                          ///< also where the backup could be copied
-  std::string only = {};                        ///< a shard's number or a microservice's name; empty: all
+};
+
+struct recover_options {
+  config::values settings;          ///< data.directory is the node's
+  std::string from;                 ///< a backup; empty: backup.url, if it is set
+  std::vector<std::string> shards;  ///< numbers, names of microservices, or "coordination"; empty: those of the directory
+  bool yes = false;                 ///< false: says what it would do, and writes nothing
 };
 
 struct token_options {
@@ -76,7 +80,7 @@ struct actions {
   std::function<int(const token_options&)> make_token;
   std::function<int(const key_options&)> make_key;
   std::function<int(const std::filesystem::path& file, const std::string& noted)> verify_audit;  ///< `noted`: an earlier digest, or empty
-  std::function<int(const config::values& settings, bool yes)> recover;                          ///< without `yes` it says what it would do
+  std::function<int(const recover_options&)> recover;
   std::string inherited_address;  ///< of the socket that the parent opened, which overrides http.listen; empty: none
   std::string version;            ///< what `version` prints
   std::vector<program_command> own_commands;

@@ -129,6 +129,14 @@ int show_dead_letters(const remote& node, const backlog_options& o);
 /// that was chosen by its id was skipped.
 int change_backlog(const remote& node, const std::string& list, const std::string& action, const backlog_options& o);
 
+struct settlement_options {
+  std::string id, reason;
+  bool all = false;
+};
+int show_losses(const remote& node);
+/// `action`: "resolve" or "write-off".
+int settle_losses(const remote& node, const std::string& action, const settlement_options& o);
+
 /// Returns 0 if the node is ready or, with `live`, alive.
 int show_health(const remote& node, bool live);
 /// Prints the supervision tree. `all` also lists large groups of children with nothing to report.

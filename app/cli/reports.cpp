@@ -322,6 +322,10 @@ void print_books(std::ostream& out, const json& document) {
         {{"book", text_at(b, "name")}, {"status", text_at(b, "status")}, {"left", side_of(b, "left")}, {"right", side_of(b, "right")}});
   print_table(out, rows, {"book", "status", "left", "right"}, "This system has no books.");
   for (const auto& b : books) print_differences(out, b);
+  for (const auto& b : books)
+    if (const auto& off = member_at(b, "writtenOff"); off.is_object())
+      out << "\nWritten off in '" << text_at(b, "name") << "': a difference of " << off.value("difference", std::int64_t{0}) << " under "
+          << counted(number_at(off, "numbers"), "number", "numbers") << ".\n";
   std::set<std::string> comparisons;  // books may share one
   for (const auto& b : books)
     if (b.contains("overdue") || b.contains("comparedUntil"))

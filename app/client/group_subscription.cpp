@@ -218,7 +218,7 @@ void group_subscription::commit() {
     why ? next(*why) : next(true);
   };
   on_feed(batch_->receipt, [&](const node_link::ports& node, feed::receipt r) {
-    r.next = r.first + batch_->handled;
+    r.next = batch_->handled == 0 ? r.first : batch_->events[batch_->handled - 1].offset + 1;
     if (auto* const coordinator = remote_coordinator(node.facade))
       return coordinator->ask_leader({"POST", "/events/acknowledgements", dump_json({{"group", name_}, {"receipt", to_text(r)}}), {}},
                                      [done](const result<node_response>& answer) { done(rejection_in(answer)); });

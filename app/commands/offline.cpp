@@ -23,7 +23,6 @@
 #include "http/identity/development_tokens.hpp"
 #include "http/identity/machines.hpp"
 #include "storage/backup/download.hpp"
-#include "storage/backup/restore/lost_shard.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/backup/retrying_store.hpp"
 #include "storage/backup/scratch_directory.hpp"
@@ -31,14 +30,12 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
-#include "storage/maintenance/log_loss.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/maintenance/upgrade_report.hpp"
 #include "storage/node_store.hpp"
 #include "storage/queries/queries.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 
 namespace crema::commands {
 
@@ -147,7 +144,7 @@ void add_formats_of_source(system_declaration& system, module_list modules, cons
   for (const auto& m : modules) m->add_formats(system);
 }
 
-bool lacks_replica(const std::filesystem::path& shard) { return storage::no_replica_marker.exists(shard); }
+using storage::lacks_replica;
 
 // One shard may be verified by itself. What cannot be read is left to the report.
 void check_place(const storage::shard_set& all, std::size_t shard, const storage::store& data) try {
@@ -221,38 +218,6 @@ void repeat_erasures(const std::vector<std::filesystem::path>& shards, const con
       if (!error.empty()) throw storage::storage_error(storage::storage_errc::io, error);
 }
 
-void begin_history_in(storage::store& data, const system_declaration& system) {
-  if (!storage::find_history(data)) return;
-  storage::check_integrity(data, system, on_all_cores());
-  const auto tx = data.write();
-  storage::begin_history(*tx, process::random_number());
-  tx->commit();
-  std::cerr << "The events have a new history, as offsets and numbers may be reused.\n";
-}
-
-// Returns false if the log remains damaged. Always reports the loss before it discards anything.
-bool repair_log(const std::filesystem::path& directory, storage::node_store_options options, const system_declaration& system, bool yes) {
-  options.state.read_only = !yes;
-  auto state = storage::open_state_store(directory, options);
-  if (const auto place = storage::read_state_position(*state->read()); place && place->stream != storage::private_stream && !place->closed)
-    throw storage::storage_error(storage::storage_errc::unsupported,
-                                 "A log that several shards share cannot be truncated. Verify without --repair; if the log is damaged, "
-                                 "restore a backup.");
-  const auto log = storage::log_directory_of(directory);
-  const auto loss = storage::find_loss(*state, log);
-  if (!loss) return true;
-  std::cerr << storage::to_text(*loss);
-  if (!yes) {
-    std::cerr << with_program_name(
-        "Nothing was changed. 'crema verify --repair --yes' truncates the log there; take a copy of the directory first.\n");
-    return false;
-  }
-  storage::accept_loss(*state, log, *loss, directory / "log.lost");
-  state.reset();
-  begin_history_in(*storage::open_node_store(directory, options), system);
-  return true;
-}
-
 // Read-only verification must work on read-only media. A missing directory is a typing mistake, not a new store.
 int verify_shard(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all, std::size_t shard) {
   const auto& directory = all.directories()[shard];
@@ -264,14 +229,16 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
   auto store_options = to_read(options.settings);
   store_options.state.must_exist = true;
   if (const auto replica = cluster::read_replica(cluster::replica_dependencies_of(directory, store_options))) {
-    if (options.repair || options.rebuild_views)
+    if (options.rebuild_views)
       throw storage::storage_error(storage::storage_errc::unsupported,
-                                   "This data belongs to a cluster node and cannot be repaired locally: remove the directory, and start "
-                                   "the node. It then copies the data from the other nodes.");
+                                   "This data belongs to a cluster node, so its views cannot be rebuilt locally; verify without "
+                                   "--rebuild-views.");
     check_place(all, shard, *replica);
     return say(storage::verify(*replica, system_of_data(systems, options.system, *replica), on_all_cores()));
   }
-  if (options.repair && !repair_log(directory, store_options, systems.find(options.system), options.yes)) return cli::failed;
+  for (const auto& other : all.directories())  // a standalone node has all shards
+    if (lacks_replica(other) && !storage::no_replica_marker.exists(other))
+      storage::throw_format_error(other.string() + " is empty" + storage::recovery_advice());
   store_options.state.read_only = !options.rebuild_views;
   const auto store = storage::open_node_store(directory, store_options);
   check_place(all, shard, *store);
@@ -315,68 +282,6 @@ struct restore_run {
   bool is_automatic = false;          // the node takes the shards from the directory
 };
 
-shard_range shards_named(const std::string& name, const system_declaration& system, shard_id shards) {
-  std::string known = "0 to " + std::to_string(shards - 1);
-  for (shard_id s = 0; s < shards; ++s)
-    if (name == std::to_string(s)) return {s, 1};
-  for (const auto& contexts : system.microservices) {
-    const auto& first = system.contexts[contexts.front()];
-    if (name == first.name) return first.microservice.shards(shards);
-    known += ", " + first.name;
-  }
-  throw config::config_error("--only " + name + ": the backup has no such shard or microservice; choose among " + known);
-}
-
-// A node that was started after the loss has an empty replica there, which may go.
-void require_no_replica(const std::filesystem::path& shard, const config::values& v) {
-  if (!std::filesystem::exists(shard / storage::data_file_name)) return;
-  if (storage::open_state_store(shard, to_read(v))->read()->get(storage::table::meta, "format"))
-    storage::throw_format_error(shard.string() + " has data; --only is for a shard whose replicas are all lost");
-}
-
-int restore_only(const cli::restore_options& options, const restore_run& run, const storage::shard_set& backup,
-                 const storage::data_source& source, const system_declaration& system) {
-  const auto count = static_cast<shard_id>(source.size());
-  if (!run.download || run.download->is_single || count == 1)
-    throw config::config_error("--only needs the continuous backup of a cluster with several shards");
-  if (source.cut.ends.empty()) storage::throw_format_error("a journal in the backup is damaged; restore all shards, with --to");
-  const auto lost = shards_named(options.only, system, count);
-  std::optional<storage::directory_lock> lock;
-  if (!options.dry_run) lock.emplace(run.directory);
-  for (auto s = lost.first; lock && s < lost.end(); ++s) require_no_replica(run.directory / storage::name_of_shard(s), options.settings);
-  for (auto s = lost.first; lock && s < lost.end(); ++s) {
-    const auto copy = options.backup.parent_path() / storage::name_of_shard(s), target = run.directory / storage::name_of_shard(s);
-    std::filesystem::remove_all(copy);
-    storage::make_private_directories(copy);
-    std::filesystem::copy_file(backup.directories()[s] / storage::data_file_name, copy / storage::data_file_name);
-    storage::sync_path(copy / storage::data_file_name);
-    {
-      const auto data = storage::open_node_store(copy, store_options_of(options.settings));
-      data->accept();
-      storage::resume_lost_shard(source, s, *data, system, actors::system_clock().wall());
-    }
-    auto parts = cluster::replica_dependencies_of(copy, store_options_of(options.settings));
-    parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
-    cluster::make_successor(parts);
-    std::filesystem::remove_all(target);
-    storage::rename_durably(copy, target);
-  }
-  for (shard_id s = 0; lock && s < count; ++s) storage::make_private_directories(run.directory / storage::name_of_shard(s));
-  std::cout << (lock ? "restored " : "would restore ") << describe_shard(system, {lost.first, count})
-            << (lost.count > 1 ? ", and its other shards" : "") << "\nnot kept: its changes after "
-            << to_iso_text(
-                   *std::min_element(&run.download->until_by_shard[lost.first], &run.download->until_by_shard[lost.first] + lost.count))
-            << ", if any. A consumer group that has read them skips as many new events of it, and a copy in PostgreSQL keeps their rows\n";
-  for (const auto& found : source.cut.inconsistencies) std::cout << "inconsistent: " << found.text << '\n';
-  const auto erasures =
-      storage::erasures_to_restore(source, read_erasure_lists(backup, run.source, options.erasures), count, process::random_token());
-  for (const auto& [id, erasure] : erasures)
-    if (erasure.phase() != storage::erasure_phase::complete)
-      std::cout << "not kept: the erasure " << id << " may be incomplete; request it again\n";
-  if (lock) std::cout << "Start the node with its usual settings. The lost replicas must never run again.\n";
-  return cli::ok;
-}
-
 int restore_directory(const system_catalog& systems, const cli::restore_options& options, const restore_run& run) {
   const auto& directory = run.directory;
   const auto& download = run.download;
@@ -400,9 +305,7 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
     throw config::config_error("--shards: the microservices would have " + std::to_string(then) +
                                " shards together, and 64 is the limit; choose fewer");
   storage::data_source source(from);
-  source.cut =
-      storage::choose_cut(source, as_stored, options.only.empty() ? storage::cut_choice::by_its_cost : storage::cut_choice::keeps_all);
-  if (!options.only.empty()) return restore_only(options, run, all, source, system);
+  source.cut = storage::choose_cut(source, as_stored);
   const auto complete_until = download ? report_end(*download, source, system) : timestamp{};
   const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall(), complete_until);
   const auto erasures =
@@ -458,19 +361,6 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
   return report.passed() ? cli::ok : cli::failed;
 }
 
-// Outlasts a store that fails for about five minutes.
-storage::retry_policy patiently(const std::stop_token& stop) {
-  constexpr std::uint32_t attempts_max = 32;
-  constexpr std::int64_t tell_every_ms = 10'000;
-  const auto pause = [stop, tells_at_ms = std::make_shared<std::atomic<std::int64_t>>(0)](auto time, const std::string& error) {
-    const auto now_ms = actors::system_clock().steady_ms();
-    if (auto due_ms = tells_at_ms->load(); now_ms >= due_ms && tells_at_ms->compare_exchange_strong(due_ms, now_ms + tell_every_ms))
-      std::cerr << program_name() + ": " + error + " Trying again for a few minutes.\n";
-    offsite::pause(time, stop);
-  };
-  return {attempts_max, process::random_number, pause};
-}
-
 storage::download_options download_options_of(const cli::restore_options& options, const std::filesystem::path& work,
                                               const restore_run& run) {
   return {store_options_of(options.settings), options.to_time, work / "objects", run.job, offsite::parallel_requests};
@@ -483,7 +373,7 @@ int with_local_backup(const cli::restore_options& options, const std::function<i
   from.url = options.backup.string();
   if (from.url.find("://") == std::string::npos) run.source = options.backup;
   if (!run.source.empty() && !storage::has_backup(run.source)) return use(options, run);
-  if (!options.dry_run && options.only.empty())
+  if (!options.dry_run)
     for (const auto& shard : {run.directory, run.directory / storage::name_of_shard(0)}) require_no_data(shard);
   const auto place = offsite::open_object_store(from, 0, {});
   storage::retrying_store objects(*place, patiently({}));
@@ -516,9 +406,22 @@ int verify_directory(const system_catalog& systems, const cli::verify_options& o
 
 }  // namespace
 
+storage::retry_policy patiently(const std::stop_token& stop) {
+  constexpr std::uint32_t attempts_max = 32;
+  constexpr std::int64_t tell_every_ms = 10'000;
+  const auto pause = [stop, tells_at_ms = std::make_shared<std::atomic<std::int64_t>>(0)](auto time, const std::string& error) {
+    const auto now_ms = actors::system_clock().steady_ms();
+    if (auto due_ms = tells_at_ms->load(); now_ms >= due_ms && tells_at_ms->compare_exchange_strong(due_ms, now_ms + tell_every_ms))
+      std::cerr << program_name() + ": " + error + " Trying again for a few minutes.\n";
+    offsite::pause(time, stop);
+  };
+  return {attempts_max, process::random_number, pause};
+}
+
 int verify(const system_catalog& systems, const cli::verify_options& options) {
   const std::filesystem::path directory = options.settings.get_text("data.directory");
-  if ((options.repair || options.rebuild_views) && storage::has_backup(directory))
+  require_finished_recovery(directory);
+  if (options.rebuild_views && storage::has_backup(directory))
     storage::throw_format_error(with_program_name("a backup is never changed; 'crema restore --replay' derives its rows again"));
   const cli::restore_options source{options.system, options.settings, directory, {}, {}, true, {}};
   return with_local_backup(source, [&](const auto& local, const auto&) { return verify_directory(systems, options, local.backup); });
@@ -554,28 +457,6 @@ bool restore_own_backup(const system_catalog& systems, const config::values& set
 
 int check_upgrade(const system_catalog& systems, const cli::restore_options& options) {
   return with_local_backup(options, [&](const auto& local, const auto&) { return check_directory(systems, local); });
-}
-
-int recover(const system_catalog& systems, const config::values& settings, bool yes) {
-  const auto& directory = settings.get_text("data.directory");
-  if (!yes) {
-    std::cout << "This turns the node whose data is in " << directory
-              << " into a single-node cluster. Do so only if a majority of its cluster is permanently lost:\nthe last acknowledged changes "
-                 "may be missing, and the lost nodes must never run again. Add --yes to proceed.\n";
-    return cli::failed;
-  }
-  const storage::shard_set all(directory);
-  for (std::size_t s = 0; const auto& shard : all_shards_in(directory)) {
-    if (const auto replica = cluster::read_replica(cluster::replica_dependencies_of(shard, to_read(settings))))
-      all.check(s, *replica->read());
-    ++s;
-  }
-  auto store = store_options_of(settings);
-  store.state.must_exist = true;
-  recover_shards(systems, all_shards_in(directory), store);
-  std::cout << "The node in " << directory << " is now a single-node cluster. Start it; new nodes may join it.\n"
-            << "Its events have a new history, because lost offsets and numbers are reused.\n";
-  return cli::ok;
 }
 
 int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names) {

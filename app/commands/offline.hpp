@@ -1,13 +1,17 @@
-// Offline commands: `crema verify` and `restore`, which work on a data directory, and `crema certs`, `token`, `key`, `audit verify` and
-// `cluster recover`. Each returns the exit code; throws storage::storage_error, std::runtime_error.
+// Offline commands: `crema verify` and `restore`, which work on a data directory, and `crema certs`, `token`, `key` and
+// `audit verify`. Each returns the exit code; throws storage::storage_error, std::runtime_error.
 #pragma once
 
 #include <stop_token>
 
 #include "app/cli/cli.hpp"
 #include "app/commands/system_catalog.hpp"
+#include "storage/backup/retry_policy.hpp"
 
 namespace crema::commands {
+
+/// For reading a backup: outlasts a store that fails for about five minutes.
+storage::retry_policy patiently(const std::stop_token& stop);
 
 int verify(const system_catalog& systems, const cli::verify_options& options);
 int restore(const system_catalog& systems, const cli::restore_options& options);
@@ -17,7 +21,6 @@ bool restore_own_backup(const system_catalog& systems, const config::values& set
                         const std::filesystem::path& work, const std::filesystem::path& to, const std::stop_token& stop);
 /// `options` are those of a dry run.
 int check_upgrade(const system_catalog& systems, const cli::restore_options& options);
-int recover(const system_catalog& systems, const config::values& settings, bool yes);
 int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names);
 int make_token(const cli::token_options& options);
 int make_key(const cli::key_options& options);

@@ -1,85 +1,498 @@
 #include "app/commands/recovery.hpp"
 
-#include <map>
-#include <optional>
+#include <netdb.h>
+#include <sys/socket.h>
+
+#include <fstream>
+#include <iostream>
+#include <set>
 
 #include "actors/runtime/clock.hpp"
-#include "app/commands/served_system.hpp"
+#include "app/commands/shard_sources.hpp"
+#include "cluster/host/membership.hpp"
 #include "cluster/member/member.hpp"
+#include "config/settings.hpp"
 #include "core/base/process/process.hpp"
-#include "storage/backup/restore/group_offsets.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/encoding/json.hpp"
+#include "storage/backup/download.hpp"
+#include "storage/backup/scratch_directory.hpp"
+#include "storage/erasure/erasure.hpp"
 #include "storage/journal/journal_follower.hpp"
-#include "storage/layout/layout.hpp"
+#include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/marker_file.hpp"
+#include "storage/layout/lineage.hpp"
+#include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/global_view.hpp"
 #include "storage/tables/history.hpp"
 
 namespace crema::commands {
 
 namespace {
 
-using store_list = std::vector<std::unique_ptr<storage::store>>;
+namespace fs = std::filesystem;
 
-// The first shard has the offsets of all. A group whose offset is beyond the end of a partition would skip the next events there.
-storage::group_offsets offsets_within_ends(const system_declaration& system, const store_list& stores) {
-  const auto shards = static_cast<shard_id>(stores.size());
-  const auto types = system.catalog();
-  storage::group_offsets offsets(*stores.front()->read(), system, {shards, shards});
-  for (shard_id s = 0; s < shards; ++s)
-    storage::journal_follower(types).for_each(*stores[s]->read(), [&](const storage::record_ptr& r) {
-      offsets.take_old(*r, s);
-      offsets.take_new(*r, s);
-    });
-  return offsets;
+// The new files of all shards are made in a work directory, in a folder whose name says how far they are. Each step can be repeated.
+// FROZEN: docs/formats/README.md.
+constexpr auto recovery_work_name = ".recover", stage_making = "making", stage_ready = "ready", stage_placing = "placing";
+constexpr auto only_shard_name = "only";
+constexpr storage::marker_file drops_log_marker{"drops-log"};
+
+// What describes one data file, and so goes with it.
+constexpr const char* files_of_replica[] = {storage::data_file_name,
+                                            "lock.mdb",
+                                            storage::log_directory_name,
+                                            storage::contents_file_name,
+                                            storage::no_replica_marker.name,
+                                            storage::damaged_marker.name,
+                                            storage::purged_marker.name,
+                                            storage::foreign_backup_marker.name,
+                                            "last-batch",
+                                            storage::replaced_directory_name};
+
+bool is_replacing_files(const fs::path& directory) {
+  return fs::exists(directory / recovery_work_name / stage_ready) || fs::exists(directory / recovery_work_name / stage_placing);
 }
 
-struct shard_ends {
-  std::vector<std::uint64_t> next_sequences;
-  std::vector<stored_id> contexts;
-  std::optional<storage::group_offsets> offsets;
-  std::multimap<shard_id, stored_id> global_views;  // by the shard that has the rows
-};
+void move_if_present(const fs::path& from, const fs::path& to) {
+  if (!fs::exists(from)) return;
+  storage::make_private_directories(to.parent_path());
+  storage::rename_durably(from, to);
+  storage::sync_path(from.parent_path());
+}
 
-shard_ends read_ends(const system_catalog& systems, const std::vector<std::filesystem::path>& shards, storage::node_store_options options) {
-  options.state.read_only = true;
-  shard_ends ends;
-  store_list stores;
-  std::string name;  // stays empty if no leader has begun any shard
-  for (const auto& shard : shards) {
-    stores.push_back(cluster::read_replica(cluster::replica_dependencies_of(shard, options)));
-    if (!stores.back()) storage::throw_format_error("There is no replica of a cluster in " + shard.string() + ".");
-    const auto now = stores.back()->read();
-    ends.next_sequences.push_back(storage::next_sequence(*now));
-    if (const auto found = now->get(storage::table::meta, "system")) name = *found;
+void replace_files(const fs::path& directory) {
+  const storage::directory_lock lock(directory);
+  const auto ready = directory / recovery_work_name / stage_ready, placing = directory / recovery_work_name / stage_placing;
+  const auto target_of = [&](const fs::path& made) { return made.filename() == only_shard_name ? directory : directory / made.filename(); };
+  const auto shards_of_stage = [](const fs::path& stage) {
+    std::set<fs::path> all(fs::directory_iterator(stage), fs::directory_iterator{});
+    all.erase(stage / drops_log_marker.name);
+    return all;
+  };
+  if (fs::exists(ready)) {
+    const auto shards = shards_of_stage(ready);
+    for (const auto& made : shards)
+      for (const auto* const name : files_of_replica)
+        move_if_present(target_of(made) / name, made / storage::replaced_directory_name / name);
+    if (drops_log_marker.exists(ready) && !shards.empty()) {
+      const auto kept = *shards.rbegin() / storage::replaced_directory_name / storage::log_directory_name;
+      move_if_present(storage::log_directory_of(directory), fs::exists(kept) ? kept / "of-node" : kept);
+    }
+    storage::rename_durably(ready, placing);
   }
-  if (name.empty()) return ends;
-  auto system = systems.find(name);
-  storage::split_as_stored(system, *stores.front()->read());
-  ends.contexts = system.catalog().contexts;
-  for (const auto& view : system.views)
-    if (view.is_global()) ends.global_views.emplace(view.first_shard(static_cast<shard_id>(shards.size())), view.resource.id.id);
-  ends.offsets.emplace(offsets_within_ends(system, stores));
-  return ends;
+  for (const auto& made : shards_of_stage(placing)) {
+    const auto target = target_of(made);
+    storage::make_private_directories(target);
+    storage::remove_file(made / "lock.mdb");
+    for (const auto* const name : files_of_replica) move_if_present(made / name, target / name);
+    if (const auto kept = target / storage::replaced_directory_name; fs::exists(kept))
+      std::cout << "The former files are kept in " << kept.string() << '\n';
+  }
+  fs::remove_all(directory / recovery_work_name);
+  storage::sync_path(directory);
 }
+
+bool accepts_connections(const std::string& address) {
+  const auto colon = address.rfind(':');
+  auto host = address.substr(0, colon);
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  addrinfo wanted{}, *found = nullptr;
+  wanted.ai_socktype = SOCK_STREAM;
+  if (getaddrinfo(host.c_str(), address.substr(colon + 1).c_str(), &wanted, &found) != 0) return false;
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
+  for (const auto* at = found; at != nullptr; at = at->ai_next) {
+    const storage::file_descriptor link(socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, at->ai_protocol));
+    const timeval connect_limit{2, 0};
+    setsockopt(link.get(), SOL_SOCKET, SO_SNDTIMEO, &connect_limit, sizeof connect_limit);
+    if (connect(link.get(), at->ai_addr, at->ai_addrlen) == 0) return true;
+  }
+  return false;
+}
+
+bool is_replica_source(const shard_source& s) { return s.data && cluster::has_joined_cluster(*s.data->read()); }
+
+class shard_recovery {
+ public:
+  shard_recovery(const system_catalog& systems, const cli::recover_options& options, fs::path work)
+      : systems_(systems),
+        options_(options),
+        settings_(config::settings_of(options.settings)),
+        directory_(settings_.data_directory),
+        work_(std::move(work)) {
+    settings_.store.filter_bytes = settings_.store.state.preallocate_bytes = 0;
+    settings_.store.log.log.ahead = false;
+    if (!options.from.empty()) settings_.backup.url = options.from;
+  }
+
+  /// Prints what would be done, and throws if it must not be.
+  void plan() {
+    const auto found = static_cast<shard_id>(storage::shards_in(directory_));
+    for (shard_id s = 0; s < std::max<shard_id>(found, 1); ++s)
+      own_[s] = read_own_shard(found == 0 ? directory_ : directory_ / storage::name_of_shard(s), settings_.store);
+    open_backup();
+    if (!read_layout()) return plan_without_data();
+    for (const auto shard : wanted_shards()) choose_source(shard);
+    for (const auto& [shard, source] : chosen_)
+      if (source != nullptr) require_no_running_voter(shard, *source);
+    for (shard_id shard = 0; shard < count_; ++shard)
+      if (!chosen_.contains(shard)) judge_other(shard);
+  }
+
+  /// Makes the new files. From its end on, replace_files() completes the recovery.
+  void prepare() {
+    const auto making = work_ / stage_making;
+    const auto folder_of = [&](shard_id s) { return making / (count_ == 1 ? only_shard_name : storage::name_of_shard(s)); };
+    fs::remove_all(making);
+    storage::make_private_directories(making);
+    const auto now = actors::system_clock().wall();
+    for (const auto& [shard, source] : chosen_)
+      if (source != nullptr) make_shard(*source, source != &own_[shard], folder_of(shard), now);
+    for (const auto& [shard, own] : own_) {  // a replica that still waits for its first state cannot be verified without its log
+      const bool is_waiting = count_ > 1 && !own.is_used() && fs::exists(own.directory / storage::data_file_name);
+      if (is_waiting && !is_log_needed_ && !storage::lacks_replica(own.directory)) storage::make_private_directories(folder_of(shard));
+    }
+    for (const auto& [shard, cluster] : set_aside_) {
+      storage::make_private_directories(folder_of(shard));
+      if (cluster != 0) storage::no_replica_marker.write(folder_of(shard), cluster);
+    }
+    // A node takes a missing directory beside others for a lost shard.
+    for (shard_id s = 0; is_new_directory_ && count_ > 1 && s < count_; ++s)
+      storage::make_private_directories(directory_ / storage::name_of_shard(s));
+    if (!is_log_needed_) drops_log_marker.write(making);
+    begins_empty_ ? storage::begin_empty_marker.write(directory_) : storage::begin_empty_marker.remove(directory_);
+    storage::rename_durably(making, work_ / stage_ready);
+  }
+
+ private:
+  void open_backup() {
+    const auto& url = settings_.backup.url;
+    if (url.empty()) return;
+    if (url.find("://") != std::string::npos || storage::has_backup(url)) backup_.emplace(settings_.backup, settings_.store, work_);
+    if (backup_ && backup_->history()) return;
+    backup_.reset();
+    if (!options_.from.empty()) throw config::config_error("--from " + url + ": there is no backup, or it has no base backup yet");
+    std::cout << "There is no backup at backup.url (" << url << ").\n";
+  }
+
+  // Any shard names the system, its split and its number of shards.
+  bool read_layout() {
+    const shard_source* sample = nullptr;
+    for (const auto& [shard, own] : own_)
+      if (own.data) sample = &own;
+    is_new_directory_ = std::ranges::none_of(own_, [](const auto& own) { return own.second.is_used(); });
+    if (sample == nullptr && backup_) {
+      shard_id first = 0;  // in a split system, the smallest
+      for (shard_id s = 0; s < backup_->history()->shards().size(); ++s)
+        if (std::ranges::count(options_.shards, std::to_string(s)) > 0) first = s;
+      sample = &backup_->of(first);
+    }
+    if (sample == nullptr) return false;
+    const auto now = sample->data->read();
+    system_ = systems_.find(now->get(storage::table::meta, "system").value_or(""));
+    storage::split_as_stored(system_, *now);
+    count_ = storage::read_shard_position(*now).shards;
+    is_cluster_ = is_replica_source(*sample);
+    if ((count_ == 1) != (storage::shards_in(directory_) == 0) && !is_new_directory_)
+      storage::throw_format_error("the data have " + std::to_string(count_) + " shards, and " + directory_.string() +
+                                  " is not laid out so; give the node's data directory with --data, and its own backup");
+    for (const auto& [shard, own] : own_)
+      if (own.data) require_layout(own, shard);
+    if (backup_ && own_[0].data) require_same_history();
+    return true;
+  }
+
+  void require_layout(const shard_source& s, shard_id shard) const {
+    const auto now = s.data->read();
+    const auto name = s.directory.parent_path() == work_ ? "the backup" : s.directory.string();
+    storage::require_shard_position(*now, {shard, count_}, name);
+    if (now->get(storage::table::meta, "system") != system_.name || is_replica_source(s) != is_cluster_ ||
+        (!is_coordination_shard(system_, shard) && storage::has_split_changed(*now, system_)))
+      storage::throw_format_error(name + " is of another system, cluster or split into microservices than " + directory_.string());
+  }
+
+  // A backup is stored under the history of the first shard.
+  void require_same_history() {
+    const auto lineage = own_[0].lineage();
+    const auto& stored = *backup_->history();
+    const auto is_folder = [&](std::uint64_t id) { return stored.folder().ends_with(storage::folder_of_history(id)); };
+    if (!stored.folder().empty() && std::ranges::none_of(lineage, is_folder) &&
+        std::ranges::count(stored.shards().front().ancestors(), lineage.back(), &storage::ancestor_mark::ancestor) == 0 &&
+        std::ranges::count(backup_->of(0).lineage(), lineage.back()) == 0)
+      refuse_other_history();
+  }
+
+  [[noreturn]] void refuse_other_history() const {
+    storage::throw_format_error("the backup in " + settings_.backup.url + " is of another history than the data in " + directory_.string() +
+                                "; give their own backup with --from");
+  }
+
+  [[noreturn]] static void refuse_damaged(const shard_source& own) {
+    throw storage::storage_error(
+        storage::storage_errc::corrupt,
+        "The data in " + own.directory.string() + " cannot be used (" + own.damage +
+            "). Give a backup with --from. If another node has a " +
+            with_program_name("replica, move this directory away, and start the node. Otherwise 'crema restore --replay' keeps what is "
+                              "readable of the journals of all shards."));
+  }
+
+  std::vector<std::string> own_contexts() const {
+    auto names = settings_.cluster.contexts;
+    std::erase(names, "none");
+    return names;
+  }
+
+  void plan_without_data() {
+    for (const auto& [shard, own] : own_)
+      if (own.is_used()) refuse_damaged(own);
+    const auto names = options_.shards.empty() ? own_contexts() : options_.shards;
+    const auto has_context = [&](const system_declaration& system) {
+      return !names.empty() && std::ranges::count(system.contexts, names.front(), &context_declaration::name) > 0;
+    };
+    if (std::ranges::none_of(systems_.select({}), has_context))
+      throw config::config_error("there are no data in " + directory_.string() +
+                                 "; give a backup with --from. To begin a microservice without its data, name it with --shard");
+    std::cout << "the microservice '" << names.front() << "'\n";
+    plan_empty_start();
+  }
+
+  void plan_empty_start() {
+    std::cout << "  keeps: nothing, as there are no data and no backup (--from)\n  loses: everything. It begins empty\n";
+    begins_empty_ = true;
+  }
+
+  std::string choices() const {
+    auto known = "0 to " + std::to_string(count_ - 1);
+    for (shard_id index = 0; index < system_.microservices.size(); ++index) known += ", " + microservice_name(system_, index);
+    return known + (system_.microservices.empty() ? "" : ", coordination");
+  }
+
+  shard_range shards_named(const std::string& name) const {
+    for (shard_id s = 0; s < count_; ++s)
+      if (name == std::to_string(s) || (name == "coordination" && is_coordination_shard(system_, s))) return {s, 1};
+    for (const auto& contexts : system_.microservices)
+      for (const auto context : contexts)
+        if (system_.contexts[context].name == name) return system_.contexts[context].microservice.shards(count_);
+    throw config::config_error("--shard " + name + ": there is no such shard or microservice; choose among " + choices());
+  }
+
+  std::set<shard_id> wanted_shards() {
+    std::set<shard_id> wanted;
+    for (shard_id s = 0; options_.shards.empty() && s < count_; ++s) {
+      const bool is_missing = system_.microservices.empty() && !fs::exists(directory_ / storage::name_of_shard(s));
+      const bool is_lost = !is_new_directory_ && (!is_cluster_ || is_missing);
+      if (!is_coordination_shard(system_, s) && (count_ == 1 || own_[s].is_used() || is_lost)) wanted.insert(s);
+    }
+    for (const auto& name : options_.shards.empty() && wanted.empty() ? own_contexts() : options_.shards)
+      for (auto s = shards_named(name).first; s < shards_named(name).end(); ++s) wanted.insert(s);
+    if (wanted.empty()) throw config::config_error("--shard is needed: name what is lost, among " + choices());
+    return wanted;
+  }
+
+  std::string describe_end(const shard_source& s, shard_id shard) const {
+    if (!s.data) return s.damage.empty() ? "no data" : "cannot be used. " + s.damage;
+    const auto now = s.data->read();
+    const auto types = system_.catalog();
+    const auto last = storage::next_sequence(*now) - 1;
+    std::string text = "no events";
+    storage::journal_follower::containing(types, last).scan(*now, [&](const storage::raw_record& r) {
+      text = "up to offset " + std::to_string(last * count_ + shard) + ", of " +
+             to_iso_text(storage::decode_head(r.sequence, r.body, types).at);
+      return true;
+    });
+    if (is_cluster_) text += ", in term " + std::to_string(s.term);
+    return text + (s.damage.empty() ? "" : ". " + s.damage);
+  }
+
+  // A later history has deliberately left out what an earlier one has beyond it. Within one history, a backup has only what was
+  // acknowledged. A directory may be longer and still lack that: with the entries of a deposed leader, or after it was reverted.
+  bool is_ahead(const shard_source& stored, const shard_source& own) const {
+    const auto of_stored = stored.lineage(), of_own = own.lineage();
+    if (std::ranges::count(of_stored, of_own.back()) == 0 && std::ranges::count(of_own, of_stored.back()) == 0) refuse_other_history();
+    if (of_stored.back() != of_own.back()) return std::ranges::count(of_stored, of_own.back()) > 0;
+    return stored.term > own.term || !storage::read_lineage(*own.data->read()).contains(storage::read_lineage(*stored.data->read()).last());
+  }
+
+  void choose_source(shard_id shard) {
+    auto& own = own_[shard];
+    auto* const stored = backup_ ? &backup_->of(shard) : nullptr;
+    if (stored != nullptr) require_layout(*stored, shard);
+    auto* const best = stored != nullptr && (!own.data || is_ahead(*stored, own)) ? stored : own.data ? &own : nullptr;
+    if (best == nullptr && own.is_used()) refuse_damaged(own);
+    if (best == nullptr && !microservice_of(system_, {shard, count_}))
+      throw config::config_error(directory_.string() + " has no data of shard " + std::to_string(shard) +
+                                 "; give a backup with --from, or run this on a node that has a replica of it");
+    chosen_[shard] = best;
+    std::cout << describe_shard(system_, {shard, count_}) << "\n  this directory: " << describe_end(own, shard) << '\n';
+    if (best == nullptr) return plan_empty_start();
+    if (stored != nullptr) std::cout << "  the backup: " << describe_end(*stored, shard) << '\n';
+    std::cout << "  keeps: what " << (best == stored ? "the backup" : "this directory") << " has"
+              << (stored != nullptr && own.data && own.lineage() != stored->lineage() ? ", whose history is the later one" : "")
+              << "\n  loses: " << (best->loss.empty() ? "whatever was acknowledged after that, if anything" : best->loss) << '\n';
+    report_erasures(shard, *best, stored);
+  }
+
+  void report_erasures(shard_id shard, const shard_source& source, const shard_source* stored) const {
+    storage::erasures_by_id known;
+    const auto add_list = [&](const fs::path& directory) {
+      std::ifstream in(directory / storage::erasure_list_file_name);
+      storage::add_erasure_list(known, {std::istreambuf_iterator<char>(in), {}});
+    };
+    for (const auto& [number, own] : own_)
+      if (!own.directory.empty()) add_list(own.directory);
+    if (stored != nullptr) add_list(stored->directory), add_list(settings_.backup.url);
+    const auto has = storage::read_erasures(*source.data->read());
+    for (const auto& [id, erasure] : known)
+      if (const auto found = has.find(id); found == has.end() || found->second.shards.at(shard).phase < storage::erasure_phase::purging)
+        std::cout << "  loses: the erasure " << id << " of " << to_iso_text(erasure.requested_at) << "; request it again\n";
+  }
+
+  // By node name. If the members have changed since the data file was written, each node that may have a replica counts.
+  cluster::node_rows voters_of(shard_id shard, const shard_source& s) const {
+    if (!is_replica_source(s)) return {};
+    const auto now = s.data->read();
+    const auto voters = cluster::read_replica_row(*now).value().who.voters;
+    auto nodes = cluster::read_nodes(*now);
+    std::erase_if(nodes, [&](const auto& node) {
+      return s.has_older_members ? !cluster::placement_of(system_, {shard, count_}, 0).admits(node.second)
+                                 : std::ranges::count(voters, node.second.replica) == 0;
+    });
+    return nodes;
+  }
+
+  // Two majorities of one shard would each accept changes.
+  void require_no_running_voter(shard_id shard, const shard_source& source) {
+    const auto voters = voters_of(shard, source);
+    if (voters.size() == 1 && &source == &own_[shard]) return;
+    for (const auto& [name, node] : voters)
+      if (name != settings_.cluster.node && accepts_connections(node.address))
+        throw storage::storage_error(
+            storage::storage_errc::unsupported,
+            "The node " + name + " votes in " + describe_shard(system_, {shard, count_}) + ", and runs at " + node.address +
+                ". If a majority of that shard runs with its data, leave it out with --shard; if that holds for all its shards, this "
+                "node needs only an empty directory. Otherwise stop " +
+                name + " first, and recover the node whose data go furthest.");
+  }
+
+  // As the node would open it.
+  bool can_open(const shard_source& own) const try {
+    auto options = settings_.store;
+    options.state.read_only = true;
+    return own.data && (cluster::read_replica(cluster::replica_dependencies_of(own.directory, options)) ||
+                        storage::open_node_store(own.directory, options));
+  } catch (const storage::storage_error& e) {
+    if (e.code() != storage::storage_errc::corrupt) throw;
+    return false;
+  }
+
+  // A replica of the coordination shard may have gone back with the rest of the directory, and would then forget its votes.
+  void judge_other(shard_id shard) {
+    const auto& own = own_[shard];
+    if (is_cluster_ && !own.is_used()) return;
+    const auto voters = voters_of(shard, own);
+    const auto can_be_spared = [&] {
+      return 2 * std::ranges::count_if(voters, [](const auto& node) { return accepts_connections(node.second.address); }) >
+             std::ssize(voters);
+    };
+    if (can_open(own) && !(is_coordination_shard(system_, shard) && can_be_spared())) {
+      is_log_needed_ = is_log_needed_ || !storage::read_state_position(*own.data->read()).value().closed;
+      return;
+    }
+    const auto name = describe_shard(system_, {shard, count_});
+    if (!is_cluster_ || (own.data && !can_be_spared()))
+      throw config::config_error(name + " is damaged or missing too, and no majority of its replicas runs; start them, or add --shard " +
+                                 std::to_string(shard));
+    set_aside_[shard] = own.data ? cluster::read_replica_row(*own.data->read()).value().cluster : 0;
+    std::cout << name << "\n  is set aside; the node copies it from the others\n";
+  }
+
+  void make_shard(shard_source& source, bool is_download, const fs::path& to, timestamp now) const {
+    if (!is_download) source.data->copy_to(to, {});
+    source.data.reset();
+    if (is_download) move_if_present(source.directory / storage::data_file_name, to / storage::data_file_name);
+    storage::write_contents(to, {false, storage::directory_state::whole, {}});
+    {
+      const auto state = storage::open_state_store(to, settings_.store);
+      storage::accept_copy(*state, to);
+      const auto tx = state->write();
+      storage::begin_recovery(*tx, process::random_number(), now);
+      // The continuous backup may have later commits, and would refuse others with their indexes. No log has one for each microsecond.
+      const auto index = storage::read_state_position(*tx).value().index;
+      const auto ahead = std::max(index, static_cast<std::uint64_t>(now.ms) * 1000);
+      storage::put_state_position(*tx, {.index = is_cluster_ ? index : ahead, .closed = true});
+      tx->commit();
+    }
+    if (!is_cluster_) return;
+    storage::make_private_directories(storage::log_directory_of(to));  // the node moves its entries to its own log
+    auto parts = cluster::replica_dependencies_of(to, settings_.store);
+    parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
+    parts.started_at = now;
+    cluster::make_successor(parts);
+  }
+
+  const system_catalog& systems_;
+  const cli::recover_options& options_;
+  config::node_settings settings_;
+  const fs::path directory_, work_;
+  std::map<shard_id, shard_source> own_;
+  std::optional<backup_shards> backup_;
+
+  system_declaration system_;
+  shard_id count_ = 0;
+  bool is_cluster_ = false, is_new_directory_ = false;
+
+  std::map<shard_id, shard_source*> chosen_;     // null: it begins empty
+  std::map<shard_id, std::uint64_t> set_aside_;  // their cluster ids; 0: not known
+  bool begins_empty_ = false, is_log_needed_ = false;
+};
 
 }  // namespace
 
-void recover_shards(const system_catalog& systems, const std::vector<std::filesystem::path>& shards,
-                    const storage::node_store_options& options) {
-  // For speed: this reads all journals, and the only shard cannot have seen what another has lost.
-  const auto ends = shards.size() > 1 ? read_ends(systems, shards, options) : shard_ends{};
-  const auto now = actors::system_clock().wall();
-  for (const auto& shard : shards)
-    cluster::make_only_member(cluster::replica_dependencies_of(shard, options), [&](storage::transaction& tx) {
-      storage::begin_history(tx, process::random_number(), now);
-      storage::rewind_arrivals(tx, ends.next_sequences, ends.contexts);
-      if (!ends.offsets) return;
-      // What follows other shards may have seen records that these have lost.
-      tx.erase(storage::table::meta, storage::books_key());
-      for (const auto& [first, view] : ends.global_views)
-        if (shards[first] == shard) tx.put(storage::table::meta, storage::rebuild_request_key(view), "1");
-      if (shard == shards.front()) ends.offsets->write(tx);
-    });
+int recover(const system_catalog& systems, const cli::recover_options& options) {
+  const fs::path directory = options.settings.get_text("data.directory");
+  storage::require_one_system(directory);
+  if (storage::has_backup(directory, 1))
+    throw config::config_error("--data " + directory.string() + " is a backup; give it with --from, and the node's directory with --data");
+  if (options.yes) storage::make_private_directories(directory);
+  if (is_replacing_files(directory)) {
+    std::cout << "An earlier recovery was interrupted, and only its last step remains.\n";
+  } else {
+    std::optional<storage::directory_lock> no_node_runs, no_other_recovery;
+    if (fs::exists(directory)) no_node_runs.emplace(directory, storage::directory_use::read);
+    std::optional<storage::scratch_directory> temporary;
+    if (!options.yes) temporary.emplace(fs::temp_directory_path() / ("crema-recover-" + process::random_token()));
+    const auto work = temporary ? temporary->path : directory / recovery_work_name;
+    storage::make_private_directories(work);
+    no_other_recovery.emplace(work);
+    try {
+      shard_recovery recovery(systems, options, work);
+      recovery.plan();
+      if (options.yes) recovery.prepare();
+    } catch (const std::exception&) {
+      std::error_code ignored;
+      if (!is_replacing_files(directory)) fs::remove_all(work, ignored);  // no erasure would reach it
+      throw;
+    }
+  }
+  if (!options.yes) {
+    std::cout << "Nothing was changed. Add --yes to proceed." << std::endl;
+    return cli::failed;
+  }
+  replace_files(directory);
+  std::cout << with_program_name(
+                   "Recovered. Start the node with its usual settings. Other former replicas must start with empty directories.\n"
+                   "If other shards hold records that depend on lost ones, 'crema losses list' then shows them.")
+            << std::endl;
+  return cli::ok;
+}
+
+void discard_recovery_files(const fs::path& directory) { fs::remove_all(directory / recovery_work_name); }
+
+void require_finished_recovery(const fs::path& directory) {
+  if (is_replacing_files(directory))
+    storage::throw_format_error("the recovery of " + directory.string() +
+                                with_program_name(" was interrupted; run 'crema recover --yes' again"));
 }
 
 }  // namespace crema::commands

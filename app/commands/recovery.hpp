@@ -1,17 +1,21 @@
-// `crema cluster recover`: recovers a cluster from the data of its last node.
+// `crema recover`: brings back shards in the directory of a stopped node, from its own data or from a backup (docs/operate/recover.md).
+//
+// It needs no other shard. Whatever does, the node completes after its start.
 #pragma once
 
 #include <filesystem>
-#include <vector>
 
+#include "app/cli/cli.hpp"
 #include "app/commands/system_catalog.hpp"
-#include "storage/node_store.hpp"
 
 namespace crema::commands {
 
-/// Makes each replica the only member of its shard, in a new history. Each shard may lack another amount of its latest records, so
-/// whatever one shard knows about the end of another is set back to that end. Throws storage_error.
-void recover_shards(const system_catalog& systems, const std::vector<std::filesystem::path>& shards,
-                    const storage::node_store_options& options);
+/// Returns the exit code. Throws config::config_error, std::runtime_error.
+int recover(const system_catalog& systems, const cli::recover_options& options);
+
+/// Throws storage_error (format) if recover() was interrupted while it replaced the files of this data directory.
+void require_finished_recovery(const std::filesystem::path& directory);
+/// Removes the copies of a recovery that was interrupted earlier: no erasure would reach them. The caller has locked the directory.
+void discard_recovery_files(const std::filesystem::path& directory);
 
 }  // namespace crema::commands

@@ -12,6 +12,7 @@
 
 #include <crema/declaration.hpp>
 #include "actors/runtime/actor_threads.hpp"
+#include "app/commands/recovery.hpp"
 #include "cluster/member/member.hpp"
 #include "cluster/member/standalone_node.hpp"
 #include "cluster/member/system_environment.hpp"
@@ -97,8 +98,8 @@ void require_all_shards(const std::filesystem::path& directory, const cluster::n
     if (!std::filesystem::exists(directory / name)) missing.append(missing.empty() ? "" : ", ").append(name);
   }
   if (has_data && !missing.empty() && std::ranges::all_of(c.join, is_own))
-    throw config::config_error(directory.string() + " lacks " + missing + "; restore a backup" +
-                               (c.node.empty() ? "" : ", or name in cluster.join a node that has the data"));
+    throw config::config_error(directory.string() + " lacks " + missing + storage::recovery_advice() +
+                               (c.node.empty() ? "" : " If another node has the data, name it in cluster.join instead."));
   for (shard_id shard = 0; !has_data && shard < c.shards; ++shard)
     storage::make_private_directories(directory / storage::name_of_shard(shard));
 }
@@ -170,10 +171,10 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   if (s.recent_commits.empty()) return nullptr;
   std::vector<offsite::continuous_backup::source> shards;
   auto* const alone = dynamic_cast<cluster::standalone_node*>(s.runs.get());
+  auto* const member = dynamic_cast<cluster::member*>(s.runs.get());
   for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
-    auto* const host = alone != nullptr ? nullptr : &dynamic_cast<cluster::member&>(*s.runs).host(shard);
-    shards.push_back({alone != nullptr ? alone->store(shard) : host->state(), *s.recent_commits[shard], directory,
-                      [host] { return host == nullptr || host->leads(); }});
+    shards.push_back({alone != nullptr ? alone->store(shard) : member->host(shard).state(), *s.recent_commits[shard], directory,
+                      [member, shard] { return member == nullptr || member->is_confirmed_leader(shard); }});
     ++shard;
   }
   // A node that has yet to bootstrap a shard must not take the new history for one to restore.
@@ -344,12 +345,14 @@ served_system::served_system(const config::values& v, system_declaration declare
       metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
       recent_metrics(system_prefix) {
+  require_finished_recovery(std::filesystem::path(settings.data_directory) / system_prefix);
   if (!settings.backup.url.empty() && settings.backup.auto_restore && !must_exist) {
     restore = std::make_unique<automatic_restore>(automatic_restore::parts{shared.systems, v, system.name, folder_in_backup(system_prefix),
                                                                            std::filesystem::path(settings.data_directory) / system_prefix});
     if (settings.cluster.node.empty()) std::exchange(restore, nullptr)->fill_empty_directory(shared.is_cancelled);
   }
   runs = deploy(*this, system_prefix, must_exist, shared);
+  discard_recovery_files(std::filesystem::path(settings.data_directory) / system_prefix);
   backup = backup_of(*this, system_prefix, shared.time);
   single_backups.emplace(offsite::single_backups::parts{settings.backup, settings.store, shard_directories_of(settings, system_prefix),
                                                         runs->facade(), shared.time});

@@ -39,6 +39,7 @@ deployment::deployment(const std::string& system, std::size_t count, const json&
 deployment::deployment(const definition& system, const json& settings) : system_(system.system), token_(process::random_token()) {
   std::cout << "Starting " << system.contexts.size() << " microservices of " << system_ << " and a gateway in "
             << workspace_.directory().string() << std::endl;
+  std::filesystem::create_directory(workspace_.directory() / backup_directory);
   write_settings(settings);
   auto& gateway = define_node("gateway");
   gateway.arguments.emplace_back("--contexts=none");
@@ -214,6 +215,14 @@ void deployment::lose_disks() {
     n.is_ready = false;
     std::filesystem::remove_all(workspace_.directory() / n.name);
   }
+}
+
+void deployment::recover_from_backup(const std::string& name) {
+  std::filesystem::remove_all(workspace_.directory() / name);
+  const auto child = workspace_.spawn(
+      {"recover", "--system=" + system_, "--data=" + name, std::string("--from=") + backup_directory, "--shard=" + name, "--yes"},
+      "recover.log");
+  if (await_exit(child, "recover") != 0) fail("recover", "failed");
 }
 
 std::vector<json> deployment::health_of_each(const std::string& component) const {

@@ -53,6 +53,8 @@ class deployment {
   void replace(std::size_t index);
   /// Kills all nodes, and deletes their data directories.
   void lose_disks();
+  /// Deletes the data directory of a microservice's node that was killed, and runs `crema recover` for it.
+  void recover_from_backup(const std::string& name);
   /// Starts all nodes again with the same arguments, and waits until they are ready.
   void launch_all();
   /// Whether each node leads a shard.

@@ -499,7 +499,7 @@ void supervisor(const definition& system, milliseconds time, report& out) {
 }
 
 // The check is against the nodes' own claim, so that a slow machine does not fail it.
-void disk_loss(const definition& system, milliseconds time, report& out) {
+void lose_all_disks(const definition& system, milliseconds time, report& out) {
   constexpr std::size_t nodes = 3;
   deployment cluster(system.system, nodes, {{"backup", {{"url", deployment::backup_directory}}}});
   workload load(cluster, system, workload::kind::orders);
@@ -539,6 +539,45 @@ void disk_loss(const definition& system, milliseconds time, report& out) {
                " accepted orders, from the last " + decimal(elapsed(lost_at - first_missing).count(), 2) + " s.");
 }
 
+void recover_microservice(deployment& nodes, workload& load, const std::string& name, bool is_needed, milliseconds phase, report& out) {
+  const auto is_backed_up = [&] {
+    return std::ranges::all_of(nodes.health_of_each("backup"), [](const json& backup) { return backup.value("status", "") == "UP"; });
+  };
+  const auto counted = load.run(steady_customers, steady_pause_max, [&] {
+    out.check(nodes.eventually(is_backed_up) && keep_accepting(nodes, load, phase), "Orders are accepted, and " + name + " is backed up");
+    kill_microservice(nodes, name, out);
+    print_line("Deleting its data directory, and running: crema recover --shard " + name + " --yes");
+    nodes.recover_from_backup(name);
+    start_microservice(nodes, name, out);
+    out.check(keep_accepting(nodes, load, phase), "Orders are accepted after its recovery");
+  });
+  out.add_row(name + " loses its disk", counted);
+  if (!is_needed) out.check(counted.all_accepted(), "All orders are accepted meanwhile, because they do not need " + name);
+}
+
+// Whether an item is open depends on the moment of the loss. The others list them before a recovered shard serves.
+void lose_microservice_disks(const definition& system, milliseconds time, report& out) {
+  deployment nodes(system, {{"backup", {{"url", deployment::backup_directory}}}});
+  workload load(nodes, system, workload::kind::orders);
+  recover_microservice(nodes, load, system.later, false, time / 4, out);
+  if (system.follow_up.empty()) recover_microservice(nodes, load, system.partner, true, time / 4, out);
+  std::size_t written_off = 0;
+  out.check(is_delivered(nodes, system.later), "All messages to " + system.later + " are delivered");
+  print_line("Writing off the open items, as 'crema losses write-off --all' does");
+  const bool is_settled = nodes.eventually([&] {
+    if (nodes.request("GET", "/actuator/losses").at("open").empty()) return true;
+    written_off += nodes.request("POST", "/actuator/losses/write-off", {{"all", true}, {"reason", "a drill"}}).at("settled").size();
+    return false;
+  });
+  out.check(is_settled, "No item stays open (" + std::to_string(written_off) + " written off)");
+  load.verify(out);
+}
+
+void disk_loss(const definition& system, milliseconds time, report& out) {
+  lose_all_disks(system, time, out);
+  lose_microservice_disks(system, time / 2, out);
+}
+
 struct experiment {
   std::string_view name;
   int default_seconds;
@@ -571,7 +610,7 @@ constexpr const char* help_footer = R"(Drills:
   down        Kill the process of a microservice that is called synchronously, then of one that works asynchronously.
   zombie      Make the liveness probe fail, then kill and restart the node.
   supervisor  Crash actors under load, and watch their supervisors. Then let a rule loop, block, and crash the process.
-  disk-loss   Replace and restart the nodes of a cluster under load. Then delete all their data, start them, and count the missing orders.
+  disk-loss   Delete the data of all nodes of a cluster under load, and count the missing orders. Then recover single microservices.
 
 The example systems reimplement projects that were built with Spring and Kafka: the originals.
 A drill starts its own nodes and customers, and prints its results next to the original's.

@@ -11,6 +11,7 @@
 #include "app/cli/cli.hpp"
 #include "app/cli/terminal.hpp"
 #include "app/commands/offline.hpp"
+#include "app/commands/recovery.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "app/serve/running_node.hpp"
 #include "core/base/process/crash_report.hpp"

@@ -42,7 +42,10 @@ std::uint64_t cluster_facade::next_offset() const try {
 
 std::string_view cluster_facade::history() const noexcept {
   const std::lock_guard lock(history_mutex_);
-  if (history_.empty()) history_ = parts_.host.history();
+  const auto revision = parts_.host.history_revision();
+  if (std::exchange(history_revision_, revision) == revision && !history_.empty()) return history_;
+  // A shard never returns to a history. A node that has just lost its replica may still know an earlier one, or none.
+  if (const auto [found, is_new] = histories_.insert(parts_.host.history()); is_new && !found->empty()) history_ = *found;
   return history_;
 }
 

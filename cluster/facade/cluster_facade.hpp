@@ -15,6 +15,7 @@
 #include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -52,6 +53,8 @@ class facade_host {
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
   /// The id of the data's history; empty: the first leader has not made it yet.
   virtual std::string history() const = 0;
+  /// Changes whenever history() may have changed. It costs less than that.
+  virtual std::uint64_t history_revision() const noexcept = 0;
   /// The journal's next sequence, as the leader reported it to a node without a replica.
   virtual std::uint64_t reported_next_sequence() const noexcept = 0;
   /// The cluster as this node knows it: docs/cluster.md.
@@ -138,6 +141,9 @@ class cluster_facade final : public shard_facade {
   }
   void resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) override;
   void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) override;
+  void take_settlement_step(const nlohmann::json& step, settlement_handler done) override {
+    leader_here()->take_settlement_step(step, std::move(done));
+  }
   void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override { return leader_here()->remove_faults(id); }
@@ -155,7 +161,9 @@ class cluster_facade final : public shard_facade {
   const std::shared_ptr<node_requests> requests_;
   const std::shared_ptr<node_faults> faults_;
   mutable std::mutex history_mutex_;
-  mutable std::string history_;  // once it is known, it stays so
+  mutable std::set<std::string> histories_;  // all that it has had: callers keep views of them
+  mutable std::string_view history_;
+  mutable std::uint64_t history_revision_ = 0;
 };
 
 }  // namespace crema::cluster

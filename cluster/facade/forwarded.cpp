@@ -235,10 +235,12 @@ std::variant<forwarded_command, forwarded_response> decode_forwarded(std::string
 }
 
 void layout(auto& io, is<actors::message_batch> auto& b) {
-  io(b.from, b.to, b.context, b.last.sequence, b.last.index);
+  io(b.from, b.to, b.context, b.last.sequence, b.last.index, b.stamp);
   io.rest(b.messages);
 }
-void layout(auto& io, is<actors::batch_receipt> auto& r) { io(r.from, r.to, r.context, r.last.sequence, r.last.index, r.next_sequence); }
+void layout(auto& io, is<actors::batch_receipt> auto& r) {
+  io(r.from, r.to, r.context, r.last.sequence, r.last.index, r.next_sequence, r.stamp);
+}
 
 std::string encode(const actors::message_batch& b) { return encode(shard_message_kind::batch, b); }
 std::string encode(const actors::batch_receipt& r) { return encode(shard_message_kind::receipt, r); }

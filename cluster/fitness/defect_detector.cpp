@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "core/base/text/program_name.hpp"
+
 namespace crema::cluster {
 
 namespace {
@@ -43,13 +45,21 @@ std::string names_of(shard_bits shards) {
 std::vector<finding> findings_in_replicas(const defect_detector::observation& seen) {
   std::vector<finding> all;
   if (seen.stalled != 0)
-    all.push_back({defect::stalled, seen.stalled,
+    all.push_back({defect::stalled, seen.stalled | seen.awaits_snapshot,
                    "a replica has been blocked for more than " + std::to_string(report_age_max.count()) + " s. Check its disk."});
+  else if (seen.awaits_snapshot != 0)
+    all.push_back(
+        {defect::stalled, seen.awaits_snapshot,
+         "a replica is behind a damaged leader (" + names_of(seen.awaits_snapshot) + "). It catches up once an intact one leads."});
   if (seen.full != 0) all.push_back({defect::full_disk, seen.full, "its disk is full. Free disk space."});
-  if (seen.damaged != 0)
+  if (seen.damaged != 0) {
+    const auto prospect = seen.unrepairable == 0 ? "It is repaired from the other replicas."
+                                                 : "It cannot be repaired from the leader of " + names_of(seen.unrepairable) +
+                                                       ", which has the same damage, or damaged pages.";
     all.push_back({defect::damaged, seen.damaged,
-                   "a replica is damaged (" + names_of(seen.damaged) +
-                       "). It is repaired once an intact one leads. If none is intact, restore a backup."});
+                   "a replica is damaged (" + names_of(seen.damaged) + "). " + prospect +
+                       with_program_name(" If all replicas stay damaged, run 'crema recover': docs/operate/recover.md.")});
+  }
   return all;
 }
 

@@ -26,7 +26,7 @@ class defect_detector {
     bool is_ready = false;
     std::vector<std::string> warnings = {};
     std::optional<std::chrono::microseconds> sync = {};  ///< the mean of the log syncs that ended since the last step
-    shard_bits stalled = 0, full = 0, damaged = 0, leads = 0;
+    shard_bits stalled = 0, full = 0, damaged = 0, leads = 0, unrepairable = 0, awaits_snapshot = 0;
   };
 
   defect_detector(std::string node, fitness_limits limits) : node_(std::move(node)), limits_(limits) {}

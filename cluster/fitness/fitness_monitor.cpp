@@ -86,6 +86,8 @@ defect_detector::observation fitness_monitor::observe(instant now) const {
     if (r.is_stalled(now)) seen.stalled |= bit;
     if (r.is_full) seen.full |= bit;
     if (r.is_damaged) seen.damaged |= bit;
+    if (r.is_unrepairable) seen.unrepairable |= bit;
+    if (r.awaits_snapshot) seen.awaits_snapshot |= bit;
     if (r.leads) seen.leads |= bit;
     bit <<= 1U;
   }

@@ -23,6 +23,7 @@ class fitness_monitor {
     static constexpr instant idle = instant::max();
     std::atomic<instant> busy_since{idle};  ///< the start of its present step
     std::atomic<bool> is_full{false}, is_damaged{false}, leads{false};
+    std::atomic<bool> is_unrepairable{false}, awaits_snapshot{false};  ///< only under a damaged leader
 
     bool is_stalled(instant now) const noexcept { return busy_since.load() < now - report_age_max; }
   };

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
 
 namespace crema::cluster {
@@ -129,6 +130,8 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
                        (v.placement.microservice.empty() ? " wait for one, up to their deadline." : " fail, and its messages wait."));
     for (const auto& [name, row] : v.nodes)
       if (has_lost_its_vote(v, name)) problems.push_back(name + " has lost its data" + in_shard(v) + ", so it cannot vote.");
+    if (2 * reached <= voters)
+      problems.push_back("If a majority of the replicas" + in_shard(v) + with_program_name(" is lost for good, run 'crema recover'."));
   } else if (voters > 2 && reached == voters / 2 + 1) {
     problems.push_back(v.shard && v.replicas != 0
                            ? "If " + name_of_shard(v) + " loses one more replica, it stops until that replica is back."

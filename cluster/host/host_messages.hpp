@@ -71,9 +71,10 @@ struct bootstrap_status {
 struct bootstrap_message {
   std::string name;
   node_row row;
-  bootstrap_status word;  ///< an empty `knows`: the sender is in a cluster, which the receiver should join
+  bootstrap_status word;      ///< an empty `knows`: the sender is in a cluster, which the receiver should join
+  std::uint64_t cluster = 0;  ///< the id of that cluster
 };
-void layout(auto& io, is<bootstrap_message> auto& m) { io(m.name, m.row, m.word.complete, m.word.knows); }
+void layout(auto& io, is<bootstrap_message> auto& m) { io(m.name, m.row, m.word.complete, m.word.knows, m.cluster); }
 
 /// Sent by the leader to a replica whose data do not count.
 struct replica_reset {

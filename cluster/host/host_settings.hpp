@@ -31,6 +31,12 @@ struct host_settings {
   /// Asked before this node bootstraps the shard: the directory with the data to begin with, whose file is moved. Empty: there are none.
   /// Nothing: ask again later. If it throws, the node does not go on.
   std::function<std::optional<std::filesystem::path>()> first_state = [] { return std::filesystem::path(); };
+
+  // For a microservice whose nodes have all lost their data
+  std::function<node_rows()> all_nodes = {};  ///< as the coordination shard knows them; empty: not yet. Not set: this is no microservice
+  bool has_only_views = false;                ///< then it begins empty by itself; otherwise the node does not go on
+  bool begins_empty = false;                  ///< an operator has accepted the loss
+  std::function<void(storage::transaction&)> write_empty_state = {};
 };
 
 }  // namespace crema::cluster

@@ -38,7 +38,7 @@ class linearizable_reads {
   void advance(Ask ask, std::uint64_t applied, time now) {
     std::erase_if(known_, [&](known& k) {
       if (k.index > applied) {
-        expire_overdue(k.reads, now);
+        expire_overdue(k.reads, now, "This node's replica is behind the leader, so its data is stale.");
         return k.reads.empty();
       }
       for (auto& r : k.reads) r.go(std::nullopt);
@@ -70,10 +70,11 @@ class linearizable_reads {
     std::uint64_t index = 0;
     std::vector<read> reads;
   };
-  static void expire_overdue(std::vector<read>& some, time now) {
+  static void expire_overdue(std::vector<read>& some, time now,
+                             const char* why = "A majority of the nodes cannot be reached, so this node's data may be stale.") {
     std::erase_if(some, [&](read& r) {
       if (now - r.since < wait_max) return false;
-      r.go(rejection::overloaded("A majority of the nodes cannot be reached, so this node's data may be stale."));
+      r.go(rejection::overloaded(why));
       return true;
     });
   }

@@ -25,6 +25,7 @@ replica_slot::replica_slot(const host_settings& settings, replica_dependencies p
   parts_.storage = storage::with_node_log(std::move(parts_.storage), parts_.directory);
   readers_.state.follow([this]() -> storage::store& { return replica_->state(); });
   std::filesystem::remove_all(parts_.directory / "moved");  // where renew() did not get to its end
+  std::filesystem::remove_all(parts_.directory / "mended");
   noted_cluster_ = storage::no_replica_marker.read(parts_.directory).value_or(0);
   *parts_.is_damaged = has_damage_file_ = storage::damaged_marker.exists(parts_.directory);
   try {
@@ -75,6 +76,16 @@ void replica_slot::found(std::size_t voters, const std::filesystem::path& state)
   parts_.storage.node_log->end_stream(stream);
 }
 
+void replica_slot::succeed_lost_replicas(std::uint64_t cluster) {
+  const auto alone = readers_.state.replacing();
+  parts_.consensus.id = replica_->id();
+  const auto stream = replica_->leave_log();
+  replica_.reset();
+  make_empty_successor(parts_, cluster, settings_.write_empty_state);
+  replica_ = std::make_unique<replica>(parts_);
+  parts_.storage.node_log->end_stream(stream);
+}
+
 void replica_slot::prepare_to_keep(const std::filesystem::path& kept) const {
   std::filesystem::remove_all(kept);
   storage::make_private_directories(kept);
@@ -92,7 +103,7 @@ bool replica_slot::repair(std::uint64_t index) {
     std::filesystem::create_hard_link(parts_.directory / storage::data_file_name, kept / storage::data_file_name, unsupported);
   };
   const auto alone = readers_.state.replacing();
-  if (!replica_->repair(parts_.directory / "incoming", index, keep_damaged)) return false;
+  if (!replica_->repair(replica_->mended_state(), index, keep_damaged)) return std::filesystem::remove_all(replica_->mended_state()), false;
   replica_.reset();
   replica_ = std::make_unique<replica>(parts_);
   replica_->advance();
@@ -132,7 +143,8 @@ void replica_slot::renew(replica_reset::reason why) {
   alone.unlock();
   parts_.storage.node_log->purge_stream(stream);
   if (!moved) return;
-  for (const auto& gone : {kept, directory / "offered", directory / "incoming"}) std::filesystem::remove_all(gone);
+  for (const auto& gone : {kept, directory / "offered", directory / "incoming", directory / storage::replaced_directory_name})
+    std::filesystem::remove_all(gone);
 }
 
 void replica_slot::track_damage(bool has_intact_leader) try {

@@ -37,7 +37,9 @@ class replica_slot {
   /// Bootstraps a cluster from the empty replica. The cluster accepts requests once it has `voters` voters.
   /// `state`: see host_settings::first_state.
   void found(std::size_t voters, const std::filesystem::path& state = {});
-  /// As replica::repair(), with the copy that has arrived. The damaged data are kept aside for a diagnosis.
+  /// Makes the empty replica the only member of a cluster whose data are all lost.
+  void succeed_lost_replicas(std::uint64_t cluster);
+  /// As replica::repair(), with the copy that replica::mend() has made. The damaged data are kept aside for a diagnosis.
   bool repair(std::uint64_t index);
   /// Puts an empty replica with a new id in its place. Unless it has moved, its data are kept aside for a diagnosis.
   void renew(replica_reset::reason why);

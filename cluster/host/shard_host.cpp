@@ -143,7 +143,10 @@ void shard_host::publish(const shard_status& status) {
   std::unique_lock lock(mutex_);
   const bool has_advanced = status.view.applied != status_.view.applied,
              has_other_lead = status.leadership_version != status_.leadership_version;
+  // Another history comes with a leader's snapshot or metadata, so never to a leader.
+  const bool may_have_other_history = has_other_lead || status.revision != status_.revision || (has_advanced && !status.lead.is_here);
   status_.update(status);
+  if (may_have_other_history) ++history_revision_;
   is_down_ = status.is_down;
   lock.unlock();
   if (has_advanced) listeners_.wake();

@@ -108,6 +108,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::int64_t lag_ms() noexcept override;
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return listeners_.add(std::move(wake)); }
   std::string history() const override;
+  std::uint64_t history_revision() const noexcept override { return history_revision_; }
   std::uint64_t reported_next_sequence() const noexcept override { return readers_.reported_next_sequence; }
   nlohmann::json status() const override;
   void change_node(const std::string& name, node_change what, membership::answer done) override {
@@ -157,6 +158,7 @@ class shard_host final : public storage::commit_order, public facade_host {
 
   const std::shared_ptr<event_loop> machine_loop_, runner_loop_;  // the log may keep the first one's waker
   std::atomic<bool> is_down_{false};
+  std::atomic<std::uint64_t> history_revision_{0};
   read_access readers_;
   state_listeners listeners_;
   routed_transport peer_connections_;

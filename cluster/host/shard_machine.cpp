@@ -111,6 +111,7 @@ void shard_machine::tick() {
   if (ticks_ % maintenance_ticks == 0) {
     check_declaration();
     refuse_duplicate_name();
+    check_for_total_loss();
     if (auto why = ports_.peer_connections.port().refused().of_this_node; !why.empty()) throw std::invalid_argument(why);
     if (keeps_leadership()) members_.retire_replica(*replica_, now_);
     if (settings_.remove_after.count() > 0)

@@ -188,6 +188,7 @@ class shard_machine {
   void discover_cluster();
   void on_bootstrap(const bootstrap_message& m);
   void await_first_voters();
+  void check_for_total_loss();
   void refuse_second_cluster() const;
   void refuse_duplicate_name() const;
   void announce();
@@ -241,6 +242,7 @@ class shard_machine {
   void send_repairs();
   void take(input::repair_sent& s);
   void repair();
+  bool asks_for_repair() const;
   bool is_fitter(const std::string& node, const std::string& than) const;
   /// Nothing: it has not reported.
   std::optional<defect> defect_of(const std::string& node) const;
@@ -265,6 +267,10 @@ class shard_machine {
   bool needs_another_step_ = false;              // at once
 
   std::optional<bootstrap> bootstrap_;                // until it knows of a cluster
+  std::uint64_t cluster_heard_of_ = 0;                // its id, while this node has not joined it
+  std::map<std::string, instant> empty_nodes_;        // that may have a replica: when each last said that it has no data
+  std::optional<instant> seems_lost_since_;           // the whole shard
+  bool begins_empty_ = settings_.begins_empty;        // until any replica turns out to have data
   bool is_forming_ = true;                            // the cluster's first nodes do not all vote yet, or this node cannot tell
   bool has_formed_ = false;                           // as this node's own state says
   std::uint64_t formed_in_term_ = 0;                  // in which this node proposed that the first voters are complete
@@ -277,7 +283,8 @@ class shard_machine {
     instant retries_at = {};
   };
   std::map<replica_id, repair_progress> repairs_;  // of other replicas, while this one leads
-  std::optional<repair_offer> repair_offer_;       // for this replica, until it has reached the index
+  std::optional<repair_offer> repair_offer_;       // for this replica, until it has reached the index and mended the copy
+  std::uint64_t unrepaired_in_term_ = 0;           // the copy of this term's leader could not be mended
 
   bool has_actors_ = false;  // from the step that asks for them until they have ended
   std::optional<input::actors_failed> actors_failure_;

@@ -14,7 +14,15 @@ void shard_machine::apply_fitness() {
   signs.is_damaged = replica_->is_damaged();
   signs.leads = replica_->is_ready_to_lead();
   const auto leader = leader_name();
-  replica_.track_damage(!leader.empty() && defect_of(leader).value_or(defect::damaged) < defect::damaged);
+  const auto leaders_defect = defect_of(leader);
+  replica_.track_damage(leaders_defect.value_or(defect::damaged) < defect::damaged);
+  const bool has_damaged_leader = leaders_defect == defect::damaged;
+  signs.is_unrepairable = signs.is_damaged && has_damaged_leader && unrepaired_in_term_ == replica_->agreement().status().term;
+  // A damaged leader withholds snapshots. A replica that needs one can answer no read, so it must not pass for the fittest.
+  const auto& view = status_.view;
+  const auto report = view.reports.find(leader);
+  signs.awaits_snapshot = has_damaged_leader && has(replica_->who().voters, replica_->id()) && report != view.reports.end() &&
+                          report->second.applied > replica_->applied();
   replica_->agreement().defer_elections(has_fitter_voter());
   if (!keeps_leadership() || hand_over_ || (status_.lead.is_here && now_ < rebalances_leadership_at_)) return;
   if (auto fitter = fitter_candidates(); !fitter.empty()) begin_transfer(std::move(fitter));
@@ -33,8 +41,8 @@ bool shard_machine::withholds_actors() {
   return !ports_.fitness.is_clock_confirmed() || (defect_of(settings_.node) > defect::slow_disk && !fitter_candidates().empty());
 }
 
-// A damaged replica keeps its vote and its log all the time, so a repair never costs a majority. The copy is verified first, because the
-// damaged replica may hold the last good copy of another row.
+// A damaged replica keeps its vote and its log all the time, so a repair never costs a majority. It may hold the last good copy of a
+// row, so it fills in what is damaged in the leader's copy. Once it is intact, it leads, and repairs the others.
 void shard_machine::send_repairs() {
   std::map<replica_id, repair_progress> going_on;
   for (const auto& [node, r] : status_.view.reports) {
@@ -42,7 +50,7 @@ void shard_machine::send_repairs() {
     auto& repair = going_on[r.damaged] = repairs_.try_emplace(r.damaged).first->second;
     if (now_ < repair.retries_at) continue;
     if (repair.least == 0) repair.least = r.applied;
-    const auto index = replica_->verified_copy(repair.least);
+    const auto index = replica_->copy_for_repair(repair.least);
     if (!index) continue;
     repair = {0, instant::max()};
     ports_.peer_connections.port().send_file(node, replica_->offered_state() / storage::data_file_name, "state",
@@ -60,12 +68,22 @@ void shard_machine::take(input::repair_sent& s) {
   s.has_arrived ? void(send(node, repair_channel, encode(s.offer))) : yield_to_relay_of(node);
 }
 
+bool shard_machine::asks_for_repair() const {
+  const auto& signs = ports_.fitness.signs_of(settings_.placement.shard);
+  return replica_->is_damaged() && !repair_offer_ && !signs.is_unrepairable && !signs.awaits_snapshot;
+}
+
 // Actors that are stopping still write to the current state.
 void shard_machine::repair() {
   if (!repair_offer_ || has_actors_ || replica_->applied() < repair_offer_->index) return;
-  const auto offer = *std::exchange(repair_offer_, std::nullopt);
-  if (offer.who != replica_->id() || !replica_->is_damaged() || replica_->agreement().status().as == role::leader) return;
-  if (!replica_.repair(offer.index)) return;
+  const auto offer = *repair_offer_;
+  const auto raft = replica_->agreement().status();
+  const bool is_wanted = offer.who == replica_->id() && replica_->is_damaged() && raft.as != role::leader;
+  const auto mended = is_wanted ? replica_->mend(settings_.replica.directory / "incoming", offer.index) : mend_result::no_copy;
+  if (mended == mend_result::under_way) return;
+  repair_offer_.reset();
+  if (mended == mend_result::impossible) unrepaired_in_term_ = raft.term;
+  if (mended != mend_result::intact || !replica_.repair(offer.index)) return;
   ++status_.view.rebuilds;
   comparison_.forget();
 }

@@ -5,6 +5,7 @@
 #include "cluster/host/shard_machine.hpp"
 #include "cluster/transport/name_guard.hpp"
 #include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
 #include "core/values/time_zone_rules.hpp"
 #include "storage/tables/stored_schema.hpp"
 
@@ -37,10 +38,13 @@ void shard_machine::discover_cluster() {
 void shard_machine::on_bootstrap(const bootstrap_message& m) {
   if (m.name == settings_.node) return;
   peers_.learn(m.name, m.row);
+  if (settings_.placement.admits(m.row)) empty_nodes_.try_emplace(m.name);
   if (replica_.cluster_id() != 0) {
-    if (!m.word.knows.empty()) send(m.name, bootstrap_channel, encode(bootstrap_message{settings_.node, own_row(), {}}));
+    if (!m.word.knows.empty())
+      send(m.name, bootstrap_channel, encode(bootstrap_message{settings_.node, own_row(), {}, replica_.cluster_id()}));
   } else if (bootstrap_ && m.word.knows.empty()) {
     bootstrap_.reset();
+    cluster_heard_of_ = m.cluster;
   } else if (bootstrap_) {
     bootstrap_->meet(m.row.address, m.name);
     bootstrap_->hear(m.name, m.word, now_, m.row);
@@ -57,6 +61,30 @@ void shard_machine::await_first_voters() {
   if (!wanted || replica_->who().voters.size() < *wanted || !replica_->is_ready_to_lead()) return;
   if (const auto term = replica_->agreement().status().term; std::exchange(formed_in_term_, term) != term)
     replica_->propose(put_first_voters(std::nullopt), [](proposal_result) {});
+}
+
+// The other nodes know that the shard has existed, so nobody bootstraps it. It is lost if each node of its microservice says that it has
+// no data: a silent one may have them.
+void shard_machine::check_for_total_loss() {
+  constexpr std::chrono::seconds said_within{1}, lost_after{3};
+  const auto cluster = replica_.cluster_id() != 0 ? replica_.cluster_id() : cluster_heard_of_;
+  const bool is_empty = settings_.all_nodes && cluster != 0 && replica_->cluster() == 0 && replica_.status(now_).leader == 0;
+  if (replica_->cluster() != 0 || replica_.status(now_).leader != 0) begins_empty_ = false;
+  const auto nodes = is_empty && settings_.placement.admits(own_row()) ? settings_.all_nodes() : node_rows();
+  for (const auto& [name, row] : nodes)
+    if (settings_.placement.admits(row)) empty_nodes_.try_emplace(name);
+  empty_nodes_[settings_.node] = now_;
+  const auto has_said_so = [&](const auto& n) { return n.second != instant() && now_ - n.second < said_within; };
+  if (nodes.empty() || !(begins_empty_ || std::ranges::all_of(empty_nodes_, has_said_so))) return seems_lost_since_.reset();
+  if (!seems_lost_since_) seems_lost_since_ = now_;
+  if (now_ - *seems_lost_since_ < lost_after) return;
+  if (!begins_empty_ && !settings_.has_only_views)
+    throw std::invalid_argument("No node has the data of " + settings_.shard_name +
+                                with_program_name(". Check --data, or run 'crema recover' (docs/operate/recover.md)"));
+  if (!begins_empty_ && empty_nodes_.begin()->first != settings_.node) return;
+  telemetry::log(telemetry::level::warn, "no node has the data of a shard; it is rebuilt from the others",
+                 {{"shard", settings_.shard_name}});
+  replica_.succeed_lost_replicas(cluster);
 }
 
 void shard_machine::refuse_second_cluster() const {
@@ -100,6 +128,8 @@ void shard_machine::consider(const announcement& a) {
     return;
   }
   peers_.learn(a.name, a.row);
+  if (settings_.placement.admits(a.row)) empty_nodes_[a.name] = a.applied == 0 ? now_ : instant();
+  if (a.applied != 0) begins_empty_ = false;
   if (std::exchange(status_.view.announced[a.name], a.row.replica) != a.row.replica) ++status_.revision;
   if (!replica_->is_ready_to_lead()) {
     if (const auto leader = leader_name(); !leader.empty()) send(leader, membership_channel, encode(a));
@@ -141,7 +171,7 @@ void shard_machine::report() {
                   .disk_free_bytes = usage.disk_free_bytes,
                   .applied = replica_->applied(),
                   .piece = comparison_.digest(),
-                  .damaged = replica_->is_damaged() ? replica_->id() : 0,
+                  .damaged = asks_for_repair() ? replica_->id() : 0,
                   .declaration = on_left_ ? 0 : settings_.declaration,
                   .purged = replica_->state().usage().purged,
                   .time_zone_rules = last_time_zone_rules().version};

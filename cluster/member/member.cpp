@@ -10,6 +10,7 @@
 #include "core/base/process/process.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/kv/directory/marker_file.hpp"
+#include "storage/maintenance/mend_copy.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {
@@ -107,10 +108,14 @@ replica_dependencies replica_dependencies_of(const std::filesystem::path& direct
   parts.directory = directory;
   parts.storage = storage::log_options_of(store);
   parts.storage.purge.directory = directory;
-  for (const auto* const copy : {"offered", "lent", "removed", "differing", "log.lost", storage::base_backup_directory_name})
+  for (const auto* const copy :
+       {"offered", "mended", "lent", "removed", "differing", storage::replaced_directory_name, storage::base_backup_directory_name})
     parts.storage.purge.leftovers.push_back(directory / copy);
   parts.copy_in_background = store.log.flush_in_background;
   parts.consensus.recent_bytes_max = std::min(share_of(store.log.flush_bytes, 2, 1U << 20U), parts.consensus.recent_bytes_max);
+  parts.mend_copy = [of = store.state](const std::filesystem::path& copy, const storage::store& own, const std::stop_token& stop) {
+    storage::mend_copy(copy, of, own, stop);
+  };
   auto watched = store;
   watched.state.on_damage = [is_damaged = parts.is_damaged] { *is_damaged = true; };
   parts.open_state = [watched](const std::filesystem::path& at) { return storage::open_state_store(at, watched); };

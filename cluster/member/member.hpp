@@ -17,6 +17,8 @@ namespace crema::cluster {
 class member : public deployment {
  public:
   virtual shard_host& host(shard_id shard) noexcept = 0;
+  /// Its actors run here, and see actors::node::is_confirmed().
+  virtual bool is_confirmed_leader(shard_id shard) = 0;
 };
 
 struct started_actors {

@@ -1,12 +1,17 @@
 #include "cluster/member/shard_member.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "actors/reports/reports.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/filtered/filtered_store.hpp"
+#include "storage/kv/directory/marker_file.hpp"
+#include "storage/layout/lost_records.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/offset_jumps.hpp"
+#include "storage/tables/restore_marks.hpp"
 
 namespace crema::cluster {
 
@@ -60,6 +65,11 @@ actors::stored_feed::leader shard_member::leading() const {
   return {leading_.lock(), leads_begun_};
 }
 
+bool shard_member::is_confirmed_leader(shard_id /*shard*/) {
+  const auto here = leading().here;
+  return here && host_.leads() && here->is_confirmed();
+}
+
 void shard_member::bring(const actors::message_batch& messages) {
   if (const auto here = leading().here) return here->receive_batch(messages, parts_.on_receipt);
   const auto leader = facade_.forwarder()->leader().node;
@@ -81,6 +91,7 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
   given.on_failure = std::move(on_failure);
   given.confirm_leadership = std::bind_front(&shard_host::confirm_leadership, &host_);
   given.unpurged_node = [this](std::uint64_t purge) { return host_.unpurged_node(purge); };
+  given.awaits_confirmation = host_.view().who.voters.size() == 1;
   const auto& store = parts_.store;
   const auto learns = store.log.flush_in_background ? storage::learning::in_background : storage::learning::at_opening;
   auto state = parts_.wrap_store(
@@ -120,9 +131,23 @@ host_dependencies shard_member::host_dependencies_of() {
   h.declaration = h.placement.one_per_microservice ? 1 : parts_.declaration;  // any version can lead the coordination shard
   h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };
   if (parts_.first_state) h.first_state = std::bind_front(parts_.first_state, h.placement.shard);
+  if (const auto owner = microservice_of(system, parts_.runtime.place)) prepare_for_total_loss(h, system.microservices[*owner]);
   h.on_failure = parts_.node.on_failure;
   if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
   return h;
+}
+
+// Without aggregates it makes no call, so none is paused.
+void shard_member::prepare_for_total_loss(host_settings& h, std::span<const std::uint16_t> contexts) {
+  h.all_nodes = [this] { return parts_.old_numbers() ? whole().host(coordination_shard).view().nodes : node_rows(); };
+  h.has_only_views = std::ranges::none_of(contexts, [this](auto c) { return parts_.node.system->contexts[c].state != nullptr; });
+  h.begins_empty = storage::begin_empty_marker.exists(parts_.directory.parent_path());
+  h.write_empty_state = [this, pauses_calls = !h.has_only_views](storage::transaction& tx) {
+    tx.put(storage::table::meta, storage::pending_recovery::key, storage::pending_recovery{}.encode());
+    storage::put_offset_jump(tx, 1, parts_.started_at);
+    storage::shard_map::put_list(tx, parts_.old_numbers().value());
+    if (pauses_calls) storage::record_restore(tx, {parts_.started_at, {}});
+  };
 }
 
 shard_reader::parts shard_member::reader_dependencies_of() {

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <mutex>
+#include <span>
 
 #include "actors/stored_feed.hpp"
 #include "cluster/member/faulty_machine.hpp"
@@ -21,8 +22,9 @@ class shard_member final : public member {
     timestamp started_at = {};                                          ///< the same for all shards
     std::shared_ptr<faulty_machine> machine = {};
     std::shared_ptr<fitness_monitor> fitness = {};
-    std::uint64_t shards_led = 1;  ///< by each node, about
-    member* whole = nullptr;       ///< that has all shards; null: this is the only one
+    std::uint64_t shards_led = 1;                                  ///< by each node, about
+    member* whole = nullptr;                                       ///< that has all shards; null: this is the only one
+    std::function<std::optional<std::string>()> old_numbers = {};  ///< storage::shard_map::list_old(); nothing: not known yet
 
     /// Makes what all shards of a node share.
     static parts of_node(const member_dependencies& p, transport_factory connect);
@@ -32,6 +34,7 @@ class shard_member final : public member {
 
   shard_facade& facade() noexcept override { return facade_; }
   shard_host& host(shard_id /*shard*/) noexcept override { return host_; }
+  bool is_confirmed_leader(shard_id shard) override;
   std::vector<feed_source*> feeds() override { return {&feed_}; }
   void start() override;
   void stop() override;
@@ -47,6 +50,7 @@ class shard_member final : public member {
  private:
   member& whole() noexcept { return parts_.whole != nullptr ? *parts_.whole : *this; }
   host_dependencies host_dependencies_of();
+  void prepare_for_total_loss(host_settings& h, std::span<const std::uint16_t> contexts);
   shard_reader::parts reader_dependencies_of();
   node_faults::parts fault_dependencies_of();
   facade_dependencies facade_dependencies_of();

@@ -7,6 +7,7 @@
 
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
+#include "storage/kv/directory/marker_file.hpp"
 
 namespace crema::cluster {
 
@@ -33,6 +34,7 @@ std::string cluster_name_of(const node_settings& c, const system_declaration& sy
 
 sharded_member::sharded_member(const member_dependencies& p)
     : env_(p.env),
+      directory_(p.directory),
       lock_((storage::make_private_directories(p.directory), p.directory)),
       levelling_(env_),
       joining_(env_->make_loop(loop_kind::waiting, [this] { return step_joining(); })) {
@@ -78,6 +80,10 @@ sharded_member::sharded_member(const member_dependencies& p)
         load_shard_map(storage::shard_map::list_old(*state->read(), system));  // or an actor would wait for other shards
       return start(std::move(state), std::move(parts), settings);
     };
+    of_shard.old_numbers = [this] {
+      const std::lock_guard lock(mutex_);
+      return old_numbers_;
+    };
     of_shard.on_receipt = [this](const actors::batch_receipt& r) {
       if (const auto node = r.from < shards_.size() ? shards_[r.from].leading().here : nullptr) node->receive_receipt(r);
     };
@@ -100,6 +106,7 @@ std::vector<feed_source*> sharded_member::feeds() {
 
 void sharded_member::start() {
   log_->purge_unclaimed();
+  if (storage::begin_empty_marker.exists(directory_)) storage::begin_empty_marker.remove(directory_);  // the shards have seen it
   for (auto& s : shards_) s.start();
   levelling_.start();
   joining_->wake();
@@ -151,7 +158,7 @@ instant sharded_member::step_joining() {
 
 void sharded_member::load_shard_map(const std::string& listed) {
   const std::lock_guard lock(mutex_);
-  if (!shard_map_->has_loaded()) shard_map_->learn(listed);
+  if (!shard_map_->has_loaded()) shard_map_->learn(old_numbers_.emplace(listed));
 }
 
 }  // namespace crema::cluster

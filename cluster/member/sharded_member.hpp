@@ -22,6 +22,7 @@ class sharded_member final : public member {
 
   system_facade& facade() noexcept override { return *facade_; }
   shard_host& host(shard_id shard) noexcept override { return shards_[shard].host(shard); }
+  bool is_confirmed_leader(shard_id shard) override { return shards_[shard].is_confirmed_leader(shard); }
   std::vector<feed_source*> feeds() override;
   void start() override;
   void stop() override;
@@ -33,6 +34,7 @@ class sharded_member final : public member {
   void load_shard_map(const std::string& listed);
 
   const std::shared_ptr<environment> env_;
+  const std::filesystem::path directory_;
   const storage::directory_lock lock_;  // of all shards' directories; its file names this process
   std::shared_ptr<storage::shared_log> log_;
   std::deque<telemetry::metrics> metrics_;  // by shard
@@ -41,8 +43,9 @@ class sharded_member final : public member {
   std::unique_ptr<shard_router> facade_;
   shard_levelling levelling_;
 
-  std::mutex mutex_;                     // for the learning of shard_map_
-  std::optional<instant> serves_since_;  // any shard
+  std::mutex mutex_;                        // for the learning of shard_map_
+  std::optional<std::string> old_numbers_;  // what it has learnt
+  std::optional<instant> serves_since_;     // any shard
   std::atomic<bool> has_joined_{false};
   const std::unique_ptr<event_loop> joining_;
 };

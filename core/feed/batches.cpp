@@ -45,7 +45,7 @@ result<consumer_group*> open_for_http(event_feed& f, const std::string& name) {
 std::optional<std::uint32_t> free_partition(event_feed& f, consumer_group& g, const topic& t) {
   for (std::uint32_t i = 0, first = g.turns[t.key]; i < t.partitions(); ++i)
     if (const auto p = (first + i) % t.partitions();
-        g.next_of(t, p) < f.end_of(t, p) && !f.is_down(t, p) && !g.partition_claims.contains({t.key, p}))
+        f.events_from(t, p, g.next_of(t, p)) > 0 && !f.is_down(t, p) && !g.partition_claims.contains({t.key, p}))
       return p;
   return std::nullopt;
 }
@@ -56,7 +56,7 @@ result<batch> claim_batch(event_feed& f, const batch_request& wanted) {
   auto& g = **opened;
   const auto& t = *wanted.of;
   for (std::uint32_t p = 0; p < t.partitions(); ++p)
-    if (g.next_of(t, p) > f.end_of(t, p) && !f.is_down(t, p))
+    if (f.is_indexed() && f.is_beyond(t, p, g.next_of(t, p)) && !f.is_down(t, p))
       return rejection::conflict("This group has committed an offset beyond the end of partition " + std::to_string(p) +
                                  ", and would skip events; reset its offsets, or delete it.");
   batch made;
@@ -64,23 +64,24 @@ result<batch> claim_batch(event_feed& f, const batch_request& wanted) {
   if (!partition) return made;
   g.turns[t.key] = *partition + 1;
   const auto first = g.next_of(t, *partition);
+  std::uint64_t taken = 0;
   const auto take = [&](const partition_event& e) {
     wanted.append(made.body, e.stored);
-    return e.offset + 1 - first < wanted.events_max && made.body.size() < f.settings().batch_bytes_max;
+    return ++taken < wanted.events_max && made.body.size() < f.settings().batch_bytes_max;
   };
   partition_read read{t.select(*partition), first, take};
   f.index_of(t, *partition).read({&read, 1});
-  if (read.next == first) return made;
-  f.count_sent(read.next - first);
+  if (taken == 0) return made;
+  f.count_sent(taken);
   const auto number = process::random_number();
   g.partition_claims[{t.key, *partition}] = {number, f.now_ms() + f.settings().acknowledge_ms, wanted.reader};
-  made.receipt_text = to_text({std::string(f.systems()[t.system].facade->history()), &t, *partition, first, read.next, number});
+  made.history = f.history_of(t, *partition);
+  made.receipt_text = to_text({made.history, &t, *partition, first, read.next, number});
   return made;
 }
 
 json report_partition(event_feed& f, const consumer_group& g, const topic& t, std::uint32_t p) {
-  const auto end = f.end_of(t, p);
-  json one{{"topic", t.name}, {"partition", p}, {"end", end}, {"lag", end - std::min(end, g.next_of(t, p))}};
+  json one{{"topic", t.name}, {"partition", p}, {"end", f.end_of(t, p)}, {"lag", f.events_from(t, p, g.next_of(t, p))}};
   if (const auto* const at = g.committed(t, p)) one["committed"] = at->offset;
   if (const auto l = g.partition_claims.find({t.key, p}); l != g.partition_claims.end()) one["member"] = l->second.reader;
   for (const auto* const m : g.members.members())
@@ -163,16 +164,21 @@ void take_batch(event_feed& from, const batch_request& wanted, const std::functi
 
 void read_batch(event_feed& from, const receipt& r, const std::function<void(result<std::vector<partition_event>>)>& done) {
   const auto read_all = [&from, r, done](bool) {
-    if (r.next > from.end_of(*r.of, r.partition)) return done(rejection::stopped("This node does not have the events yet."));
+    const auto lacks_events = rejection::stopped("This node does not have the events yet.");
+    if (from.is_beyond(*r.of, r.partition, r.next) || r.history != from.history_of(*r.of, r.partition)) return done(lacks_events);
     std::vector<partition_event> all;
     partition_read read{r.of->select(r.partition), r.first, [&](const partition_event& e) {
                           all.push_back(e);
                           return e.offset + 1 < r.next;
                         }};
-    while (read.next < r.next) from.index_of(*r.of, r.partition).read({&read, 1});
+    while (read.next < r.next) {
+      const auto before = read.next;
+      from.index_of(*r.of, r.partition).read({&read, 1});
+      if (read.next == before) return done(lacks_events);  // the shard has just been recovered
+    }
     done(std::move(all));
   };
-  r.next <= from.end_of(*r.of, r.partition) ? read_all(true) : from.await_linearizable(read_all);
+  from.is_beyond(*r.of, r.partition, r.next) ? from.await_linearizable(read_all) : read_all(true);
 }
 
 void acknowledge(event_feed& at, const std::string& group_name, const receipt& r, const completion& done) {
@@ -182,7 +188,7 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     if (!opened) return done(opened.why());
     auto& g = **opened;
     const auto committed = g.next_of(*r.of, r.partition);
-    if (r.first > committed || r.next > at.end_of(*r.of, r.partition))
+    if (r.first > committed || at.is_beyond(*r.of, r.partition, r.next))
       return done(rejection::conflict("This receipt does not match the group's next events; fetch a new batch."));
     // A late receipt counts, too. A reader that has the partition by now keeps it.
     if (const auto l = g.partition_claims.find({r.of->key, r.partition});
@@ -192,7 +198,7 @@ void acknowledge(event_feed& at, const std::string& group_name, const receipt& r
     if (r.next <= committed && g.committed(*r.of, r.partition) != nullptr) return at.groups().confirm(report_to(done));
     at.groups().commit(group_name, {{r.of, r.partition, committed_offset{r.next, {}}}}, report_to(done));
   };
-  r.next <= at.end_of(*r.of, r.partition) ? commit(true) : at.await_linearizable(commit);
+  at.is_beyond(*r.of, r.partition, r.next) ? at.await_linearizable(commit) : commit(true);
 }
 
 void report_groups(event_feed& of, std::size_t system, const std::function<void(result<json>)>& done) {

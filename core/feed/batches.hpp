@@ -31,6 +31,7 @@ struct batch_request {
 struct batch {
   std::string body;
   std::string receipt_text;  ///< empty: there are no events
+  std::string history;       ///< of their shard
 };
 void take_batch(event_feed& from, const batch_request& wanted, const std::function<void(result<batch>)>& done);
 

@@ -126,7 +126,7 @@ bool event_feed::run_due() {
 void event_feed::run(turn next) {
   // As of before the tasks: a heartbeat that waits behind them must not be late because of them.
   const auto began_ms = now_ms();
-  if (next.counts) guarded([this] { count(); });
+  if (follow_histories() || next.counts) guarded([this] { count(); });
   for (auto& work : next.tasks) guarded(std::exchange(work, nullptr));
   if (began_ms >= tick_at_ms_) guarded([&] { tick(began_ms); });
   wake_waiters(next.ends_waits);
@@ -144,6 +144,16 @@ std::optional<event_feed::turn> event_feed::next_turn() {
     m.changed.wait_for(lock, std::chrono::milliseconds(due_ms - now));
   }
   return std::nullopt;
+}
+
+// Returns true if a shard was recovered, and must be counted again.
+bool event_feed::follow_histories() {
+  bool has_changed = false;
+  for (std::size_t s = 0; s < systems_.size(); ++s)
+    for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
+      has_changed = indexes_[s][shard].follow(systems_[s].facade->shard(shard).history()) || has_changed;
+  is_indexed_ = is_indexed_ && !has_changed;
+  return has_changed;
 }
 
 // Readers see an event once it is counted. The pause makes their batches larger under load; an event after a quiet time does not wait.
@@ -183,7 +193,7 @@ void event_feed::tick(std::int64_t at_ms) {
 std::optional<std::uint64_t> event_feed::lag_of(const consumer_group& g, const topic& t) {
   if (!g.has_committed(t) && !g.is_reading(t)) return std::nullopt;
   std::uint64_t lag = 0;
-  for (std::uint32_t p = 0; p < t.partitions(); ++p) lag += end_of(t, p) - std::min(end_of(t, p), g.next_of(t, p));
+  for (std::uint32_t p = 0; p < t.partitions(); ++p) lag += events_from(t, p, g.next_of(t, p));
   return lag;
 }
 

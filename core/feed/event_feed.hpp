@@ -88,11 +88,22 @@ class event_feed {
   coordinator& groups() noexcept { return groups_; }
   shard_index& index_of(const topic& t, std::uint32_t partition) { return indexes_[t.system][t.shard_of(partition)]; }
   std::uint64_t end_of(const topic& t, std::uint32_t partition) { return index_of(t, partition).end_of(t.select(partition)); }
+  /// As of shard_index.
+  std::uint64_t events_from(const topic& t, std::uint32_t partition, std::uint64_t offset) {
+    return index_of(t, partition).events_from(t.select(partition), offset);
+  }
+  bool is_beyond(const topic& t, std::uint32_t partition, std::uint64_t offset) {
+    return index_of(t, partition).is_beyond(t.select(partition), offset);
+  }
+  /// Of the partition's shard, which may have been recovered alone. Thread-safe.
+  std::string_view history_of(const topic& t, std::uint32_t partition) const {
+    return systems_[t.system].facade->shard(t.shard_of(partition)).history();
+  }
   /// Whether the partition belongs to a microservice that is down. It cannot be read then, and end_of() may be behind.
   bool is_down(const topic& t, std::uint32_t partition) const { return is_down(t.system, t.shard_of(partition)); }
   /// Events of the topic that the group has not committed. Nothing: it does not read the topic.
   std::optional<std::uint64_t> lag_of(const consumer_group& g, const topic& t);
-  /// Whether the indexes have caught up at least once. Until then end_of() may be far behind.
+  /// Whether the indexes have caught up since the last recovery of a shard. Until then end_of() may be far behind.
   bool is_indexed() const noexcept { return is_indexed_; }
   /// `done(true)` once the indexes have every event that any node acknowledged before this call, except in microservices that are down.
   /// False: no majority can be reached, or counting takes long; ask again.
@@ -126,6 +137,7 @@ class event_feed {
   void start();
   void run(turn next);
   std::optional<turn> next_turn();
+  bool follow_histories();
   void count();
   void tick(std::int64_t at_ms);
   void wake_waiters(bool all);

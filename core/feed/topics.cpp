@@ -79,12 +79,55 @@ shard_index::shard_index(feed_source& source, std::vector<stored_id> contexts, s
       head_{1, 0, std::vector<std::uint64_t>(contexts_.size() * buckets)},
       checkpoints_{head_} {}
 
-std::uint64_t shard_index::checkpoint::offset_of(const selection& s) const noexcept {
+std::uint64_t shard_index::checkpoint::rank_of(const selection& s) const noexcept {
   assert_that(std::has_single_bit(s.parts), "the number of a shard's partitions is a power of two");
   const std::size_t first = std::size_t{s.context.value_or(0)} * buckets, end = s.context ? first + buckets : counts.size();
   std::uint64_t sum = 0;
   for (auto i = first + s.part; i < end; i += s.parts) sum += counts[i];
   return sum;
+}
+
+std::uint64_t shard_index::rank_at(const selection& s, std::uint64_t offset) const noexcept {
+  auto rank = offset;
+  for (const auto& j : jumps_) {
+    if (offset < j.offset) return std::min(rank, j.at.rank_of(s));
+    rank = j.at.rank_of(s) + (offset - j.offset);
+  }
+  return rank;
+}
+
+std::uint64_t shard_index::offset_at(const selection& s, std::uint64_t rank) const noexcept {
+  for (auto j = jumps_.rbegin(); j != jumps_.rend(); ++j)
+    if (const auto first = j->at.rank_of(s); first <= rank) return j->offset + (rank - first);
+  return rank;
+}
+
+// It jumps only with the next event: until then, clients would take the jump for lag.
+std::uint64_t shard_index::end_of(const selection& s) const noexcept {
+  const auto events = head_.rank_of(s);
+  return events == 0 ? 0 : offset_at(s, events - 1) + 1;
+}
+
+std::uint64_t shard_index::events_from(const selection& s, std::uint64_t offset) const noexcept {
+  const auto events = head_.rank_of(s);
+  return events - std::min(events, rank_at(s, offset));
+}
+
+// head_ has counted all records before `sequence`, and no other.
+void shard_index::reach_jumps(std::uint64_t sequence) {
+  for (; !later_jumps_.empty() && later_jumps_.front().sequence <= sequence; later_jumps_.pop_front())
+    jumps_.push_back({head_, later_jumps_.front().offset});
+}
+
+bool shard_index::follow(std::string_view history) {
+  if (history == history_ || std::exchange(history_, history).empty()) return false;
+  checkpoints_.resize(1);
+  head_ = checkpoints_.front();
+  jumps_.clear();
+  recent_.clear();
+  stored_ = since_checkpoint_ = 0;
+  begin_tail();
+  return true;
 }
 
 void shard_index::pass(checkpoint& at, const record_head& r) const {
@@ -107,6 +150,22 @@ void shard_index::load() {
     }
     found.push_back(std::move(next));
   }
+  std::vector<counted_jump> passed;
+  later_jumps_.clear();
+  for (const auto& note : source_.read_notes(offset_jumps_prefix)) {
+    const auto jump = offset_jump::decode(note.second);
+    if (jump.sequence >= found.back().sequence) {
+      later_jumps_.push_back(jump);
+      continue;
+    }
+    auto at = *std::prev(std::ranges::upper_bound(found, jump.sequence, {}, &checkpoint::sequence));
+    source_.scan(at.sequence, [&](const record_head& r) {
+      if (r.sequence < jump.sequence) pass(at, r);
+      return r.sequence < jump.sequence;
+    });
+    passed.push_back({std::move(at), jump.offset});
+  }
+  jumps_ = std::move(passed);
   checkpoints_ = std::move(found);
   stored_ = checkpoints_.size();
   head_ = checkpoints_.back();
@@ -140,6 +199,7 @@ bool shard_index::count() {
   auto left = strides_at_once * stride_;
   const bool is_whole = source_.scan(head_.sequence, [&](const record_head& r) {
     if (tail_.size() > stride_ || r.encoded.size() > tail_bytes_.capacity() - tail_bytes_.size()) begin_tail();
+    reach_jumps(r.sequence);
     pass(head_, r);
     if (r.events > 0) {
       const auto at = tail_bytes_.insert(tail_bytes_.end(), r.encoded.begin(), r.encoded.end());
@@ -152,6 +212,7 @@ bool shard_index::count() {
     }
     return --left > 0;
   });
+  reach_jumps(head_.sequence);
   if (is_whole) remember(head_);
   store();
   return is_whole;
@@ -177,18 +238,23 @@ void shard_index::remember(const checkpoint& at) {
   recent_.push_back(at);
 }
 
-const shard_index::checkpoint& shard_index::start_of(const partition_read& r) const {
-  const auto is_before = [&](const checkpoint& c) { return c.offset_of(r.of) <= r.next; };
+const shard_index::checkpoint& shard_index::start_of(const ranked_read& r) const {
+  const auto is_before = [&](const checkpoint& c) { return c.rank_of(r.read.of) <= r.next; };
   const auto* best = &*std::prev(std::partition_point(checkpoints_.begin(), checkpoints_.end(), is_before));
   for (auto c = recent_.rbegin(); c != recent_.rend(); ++c)
     if (c->sequence > best->sequence && is_before(*c)) best = &*c;
   return *best;
 }
 
-bool shard_index::read(std::span<partition_read> reads) {
+bool shard_index::read(std::span<partition_read> wanted) {
+  std::vector<ranked_read> reads;
   std::vector<std::uint64_t> asked;
-  for (const auto& r : reads) asked.push_back(r.next);
-  const auto is_open = [&](std::size_t i) { return reads[i].next == asked[i] && asked[i] < end_of(reads[i].of); };
+  for (auto& r : wanted) {
+    const auto next = asked.emplace_back(rank_at(r.of, r.next));
+    const auto jump = std::ranges::find_if(jumps_, [&](const counted_jump& j) { return j.at.rank_of(r.of) > next; });
+    reads.push_back({r, next, (jump == jumps_.end() ? head_ : jump->at).rank_of(r.of)});
+  }
+  const auto is_open = [&](std::size_t i) { return reads[i].next == asked[i] && asked[i] < reads[i].end; };
   std::uint64_t passes = 0;
   for (std::size_t i = 0; i < reads.size() && passes < strides_at_once; ++i) {
     if (!is_open(i)) continue;
@@ -196,7 +262,7 @@ bool shard_index::read(std::span<partition_read> reads) {
     const auto* start = &start_of(reads[i]);
     const auto own = start->sequence;
     for (auto other = i + 1; other < reads.size(); ++other)
-      if (is_open(other) && start->offset_of(reads[other].of) > asked[other])
+      if (is_open(other) && start->rank_of(reads[other].read.of) > asked[other])
         if (const auto& earlier = start_of(reads[other]); earlier.sequence + stride_ >= own) start = &earlier;
     if (!read_from(*start, reads)) return false;
     ++passes;
@@ -204,25 +270,25 @@ bool shard_index::read(std::span<partition_read> reads) {
   return true;
 }
 
-bool shard_index::read_from(checkpoint at, std::span<partition_read> reads) {
+bool shard_index::read_from(checkpoint at, std::span<ranked_read> reads) {
   struct follower {
-    partition_read& read;
-    std::uint64_t offset, end;
+    ranked_read& to;
+    std::uint64_t rank;
   };
   std::vector<follower> along;
   for (auto& r : reads)
-    if (const follower f{r, at.offset_of(r.of), end_of(r.of)}; f.offset <= r.next && r.next < f.end) along.push_back(f);
+    if (const follower f{r, at.rank_of(r.read.of)}; f.rank <= r.next && r.next < r.end) along.push_back(f);
   auto open = along.size();
   auto left = strides_at_once * stride_;
   bool has_capacity = true;
   scan_events(at.sequence, [&](const record_head& r) {
     const auto bucket = bucket_of(r.id, shards_);
     for (auto& f : along) {
-      if (r.events == 0 || !f.read.of.has(r.context, bucket)) continue;
-      if (f.offset + r.events > f.read.next) has_capacity = deliver(r, f.offset, f.read);
+      if (r.events == 0 || f.rank >= f.to.end || !f.to.read.of.has(r.context, bucket)) continue;
+      if (f.rank + r.events > f.to.next) has_capacity = deliver(r, f.rank, f.to);
       if (!has_capacity) return false;  // before the record: some of its events may be left
-      f.offset += r.events;
-      if (f.offset == f.end) --open;
+      f.rank += r.events;
+      if (f.rank >= f.to.end) --open;
     }
     pass(at, r);
     return open > 0 && --left > 0;
@@ -231,15 +297,16 @@ bool shard_index::read_from(checkpoint at, std::span<partition_read> reads) {
   return has_capacity;
 }
 
-bool shard_index::deliver(const record_head& r, std::uint64_t offset, partition_read& to) const {
+bool shard_index::deliver(const record_head& r, std::uint64_t rank, ranked_read& to) const {
   const auto position = [this](std::uint64_t sequence) { return sequence == 0 ? 0 : sequence * shards_ + shard_; };
   auto encoded = r.encoded;
   for (std::uint32_t i = 0; i < r.events; ++i) {
     auto decoded = source_.decode(encoded);
-    if (offset + i < to.next) continue;
-    if (!to.take({to.next++,
-                  {position(r.sequence + i), r.context, r.id, r.at, r.trace, std::move(decoded), r.principal},
-                  position(r.causation)}))
+    if (rank + i < to.next) continue;
+    to.read.next = offset_at(to.read.of, to.next++);
+    if (!to.read.take({to.read.next++,
+                       {position(r.sequence + i), r.context, r.id, r.at, r.trace, std::move(decoded), r.principal},
+                       position(r.causation)}))
       return false;
   }
   return true;
@@ -251,14 +318,14 @@ std::optional<shard_index::timed_offset> shard_index::find_time(const selection&
   for (std::size_t i = 0; i < checkpoints_.size() && !found; ++i) {
     const auto& end = i + 1 < checkpoints_.size() ? checkpoints_[i + 1] : head_;
     if (end.newest_ms < at.ms) continue;
-    auto offset = checkpoints_[i].offset_of(s);
-    const auto end_offset = end.offset_of(s);
-    if (offset == end_offset) continue;
+    auto rank = checkpoints_[i].rank_of(s);
+    const auto end_rank = end.rank_of(s);
+    if (rank == end_rank) continue;
     source_.scan(checkpoints_[i].sequence, [&](const record_head& r) {
       if (r.events == 0 || !s.has(r.context, bucket_of(r.id, shards_))) return true;
-      if (r.at.ms >= at.ms) found = {offset, r.at};
-      offset += r.events;
-      return !found && offset < end_offset;
+      if (r.at.ms >= at.ms) found = {offset_at(s, rank), r.at};
+      rank += r.events;
+      return !found && rank < end_rank;
     });
   }
   return found;

@@ -82,23 +82,33 @@ struct partition_read {
 /// An event's offset is the number of earlier events in its partition. So it depends only on the journal, and is the same on every node. A
 /// checkpoint stores these counts for one journal position. A read counts forward from the last checkpoint before its offset.
 ///
+/// After an offset_jump, an event's offset differs from its rank, which is that number. An offset that a jump has passed over stands for
+/// the first event after the jump.
+///
 /// Not thread-safe. Exceptions from the source propagate, and leave the index consistent.
 class shard_index {
  public:
   /// `stride`: records between two stored checkpoints.
   shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards, std::uint32_t stride = 8192);
 
+  /// Forgets all counts if they are of another history of the shard, and returns true then.
+  bool follow(std::string_view history);
   /// Counts new records, a few strides at the most, and stores checkpoints where this node leads. True: all are counted.
   bool count();
   /// The first sequence that is not counted.
   std::uint64_t counted() const noexcept { return head_.sequence; }
-  /// See feed_source::revision().
-  std::uint64_t revision() const { return source_.revision(); }
-  /// The offset that the next event will get.
-  std::uint64_t end_of(const selection& s) const noexcept { return head_.offset_of(s); }
+  /// See feed_source::revision(). It also changes with the history.
+  std::uint64_t revision() const { return source_.revision() ^ std::hash<std::string>()(history_); }
+  /// The offset after that of the last event.
+  std::uint64_t end_of(const selection& s) const noexcept;
+  /// How many events have this offset or a later one.
+  std::uint64_t events_from(const selection& s, std::uint64_t offset) const noexcept;
+  /// Whether only events that are not counted can have led a reader to this offset.
+  bool is_beyond(const selection& s, std::uint64_t offset) const noexcept { return rank_at(s, offset) > head_.rank_of(s); }
 
   /// Gives counted events to the reads, which share passes over the journal. At least one read that is not at its end gets an event, and
-  /// the first in the list goes first. False: one of them had no more room, which ends them all.
+  /// the first in the list goes first. The events of one read have consecutive offsets. False: one of them had no more room, which ends
+  /// them all.
   bool read(std::span<partition_read> reads);
 
   struct timed_offset {
@@ -114,22 +124,36 @@ class shard_index {
     std::int64_t newest_ms = 0;         // of the records since the stored checkpoint before it
     std::vector<std::uint64_t> counts;  // by context and bucket
 
-    std::uint64_t offset_of(const selection& s) const noexcept;
+    std::uint64_t rank_of(const selection& s) const noexcept;  // of the next event
   };
+  struct counted_jump {
+    checkpoint at;
+    std::uint64_t offset = 0;
+  };
+  struct ranked_read {
+    partition_read& read;
+    std::uint64_t next, end;  // ranks, with no jump between them
+  };
+  std::uint64_t rank_at(const selection& s, std::uint64_t offset) const noexcept;
+  std::uint64_t offset_at(const selection& s, std::uint64_t rank) const noexcept;
+  void reach_jumps(std::uint64_t sequence);
   void pass(checkpoint& at, const record_head& r) const;
   void load();
   void store();
   void begin_tail();
   void scan_events(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const;
   void remember(const checkpoint& at);
-  const checkpoint& start_of(const partition_read& r) const;
-  bool read_from(checkpoint at, std::span<partition_read> reads);
-  bool deliver(const record_head& r, std::uint64_t offset, partition_read& to) const;
+  const checkpoint& start_of(const ranked_read& r) const;
+  bool read_from(checkpoint at, std::span<ranked_read> reads);
+  bool deliver(const record_head& r, std::uint64_t rank, ranked_read& to) const;
 
   feed_source& source_;
   const std::vector<stored_id> contexts_;  // by index
   const std::uint32_t shard_, shards_, stride_;
+  std::string history_;
   checkpoint head_;
+  std::vector<counted_jump> jumps_;  // up to head_
+  std::deque<offset_jump> later_jumps_;
   std::vector<checkpoint> checkpoints_;  // one for each stride; the first is the beginning
   std::deque<checkpoint> recent_;        // where reads ended, as the next ones begin there; the oldest first
   std::size_t stored_ = 0;               // of checkpoints_; 0: not loaded yet

@@ -13,6 +13,7 @@
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
 #include "core/queries/backlog.hpp"
+#include "core/queries/settlement.hpp"
 
 namespace crema {
 
@@ -33,8 +34,8 @@ class shard_operations {
  public:
   virtual ~shard_operations() = default;
 
-  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "erasures" or "faults". Throws
-  /// std::out_of_range for any other.
+  /// A report, by the end of its path: "circuitbreakers", "supervisors", "books", "contexts", "erasures", "losses" or "faults".
+  /// Throws std::out_of_range for any other.
   virtual nlohmann::json inspect(std::string_view report) const = 0;
   /// Lists the active aggregates, the worst first. `done` is called once, on any thread.
   virtual void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) = 0;
@@ -60,6 +61,8 @@ class shard_operations {
   virtual void resolve_call(entry_id id, std::optional<http_response> response, std::function<void(std::optional<rejection>)> done) = 0;
   /// Ends the pause after a restore, of one service or of all. It succeeds where there is none.
   virtual void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
+  /// See settle_open_items(). It may read the store on the caller's thread, and throws like a report.
+  virtual void take_settlement_step(const nlohmann::json& step, settlement_handler done) = 0;
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
   /// Begins to erase a person in all shards. `done` gets the erasure once the request is durable.
   virtual void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) = 0;

@@ -52,7 +52,7 @@ std::string definition_of(const book_entry& e) {
 }  // namespace
 
 book_sums::book_sums(const system_declaration& system, std::size_t open_max)
-    : declared_(system.books), open_max_(open_max), books_(declared_.size()) {
+    : declared_(system.books), open_max_(open_max), books_(declared_.size()), exceptions_(declared_.size()) {
   for (std::size_t i = 0; i < declared_.size(); ++i)
     for (const auto& e : declared_[i].entries) lines_.push_back({e.event, i, &e});
   std::ranges::stable_sort(lines_, {}, &line::event);
@@ -63,7 +63,7 @@ void book_sums::count(const value& event, std::uint64_t number, timestamp at) {
   for (auto l = std::ranges::lower_bound(lines_, type, {}, &line::event); l != lines_.end() && l->event == type; ++l) {
     const auto& e = *l->entry;
     const auto amount = static_cast<std::uint64_t>(e.amount(event.data()));
-    if (amount != 0) add(books_[l->book], e.number ? e.number(event.data()) : number, e.side, amount, at);
+    if (amount != 0) add(l->book, e.number ? e.number(event.data()) : number, e.side, amount, at);
   }
 }
 
@@ -75,34 +75,77 @@ void book_sums::count(const value& event, std::uint64_t number, timestamp at, co
     const auto amount = static_cast<std::uint64_t>(e.amount(event.data()));
     if (amount == 0) continue;
     const auto under = e.number ? e.number(event.data()) : number;
-    if (is_wanted(declared_[l.book], e, under)) add(books_[l.book], under, e.side, amount, at);
+    if (is_wanted(declared_[l.book], e, under)) add(l.book, under, e.side, amount, at);
   }
 }
 
 bool book_sums::balanced() const noexcept {
-  return std::ranges::all_of(
-      books_, [](const book& b) { return b.open.empty() && std::ranges::all_of(b.groups, [](const group& g) { return g.sum == 0; }); });
+  for (std::size_t place = 0; place < books_.size(); ++place) {
+    const auto& b = books_[place];
+    if (!std::ranges::all_of(b.open, [&](const auto& o) { return is_written_off(place, o.first, o.second); })) return false;
+    if (std::ranges::any_of(b.groups, [](const group& g) { return g.sum != 0; })) return false;
+  }
+  return true;
 }
 
-void book_sums::add(book& b, std::uint64_t number, book_side side, std::uint64_t amount, timestamp at) {
+std::optional<std::int64_t> book_sums::difference_of(std::size_t place, std::uint64_t number) const {
+  const auto& b = books_[place];
+  if (const auto found = b.open.find(number); found != b.open.end())
+    return static_cast<std::int64_t>(found->second.left - found->second.right);
+  if (!b.groups.empty() && b.groups[group_of(number)].sum != 0 && may_group(place, number)) return std::nullopt;
+  return 0;
+}
+
+std::int64_t book_sums::accepted_of(std::size_t place, std::uint64_t number) const {
+  const auto& accepted = exceptions_[place].accepted;
+  const auto found = accepted.find(number);
+  return found == accepted.end() ? 0 : found->second;
+}
+
+void book_sums::accept(const number_difference& d) {
+  auto& accepted = exceptions_[d.book].accepted;
+  if (d.amount == 0)
+    accepted.erase(d.number);
+  else
+    accepted[d.number] = d.amount;
+}
+
+void book_sums::clear(bool ungroups) {
+  for (std::size_t place = 0; place < books_.size(); ++place) {
+    const auto before = std::exchange(books_[place], {});
+    for (std::size_t i = 0; ungroups && i < before.groups.size(); ++i)
+      if (before.groups[i].sum != 0) exceptions_[place].ungrouped.insert(i);
+  }
+}
+
+bool book_sums::is_written_off(std::size_t place, std::uint64_t number, const sides& s) const {
+  return !exceptions_[place].accepted.empty() && static_cast<std::int64_t>(s.left - s.right) == accepted_of(place, number);
+}
+
+bool book_sums::may_group(std::size_t place, std::uint64_t number) const {
+  return !exceptions_[place].accepted.contains(number) && !exceptions_[place].ungrouped.contains(group_of(number));
+}
+
+void book_sums::add(std::size_t place, std::uint64_t number, book_side side, std::uint64_t amount, timestamp at) {
+  auto& b = books_[place];
   (side == book_side::left ? b.left : b.right) += amount;
   auto found = b.open.find(number);
   if (found == b.open.end()) {
-    if (add_to_group(b, number, side == book_side::left ? amount : 0 - amount, at)) return;
+    if (add_to_group(place, number, side == book_side::left ? amount : 0 - amount, at)) return;
     found = b.open.emplace(number, sides{0, 0, at.ms}).first;
   }
   auto& s = found->second;
+  if (is_written_off(place, number, s)) s.since_ms = at.ms;  // a new saga has its usual time
   (side == book_side::left ? s.left : s.right) += amount;
   if (s.left == s.right) b.open.erase(found);
 }
 
 // An unbalanced group may already include this number, so the number is still counted in the group.
-bool book_sums::add_to_group(book& b, std::uint64_t number, std::uint64_t ahead, timestamp at) const {
-  const bool full = b.open.size() >= open_max_;
-  if (b.groups.empty()) {
-    if (!full) return false;
-    b.groups.resize(groups_max);
-  }
+bool book_sums::add_to_group(std::size_t place, std::uint64_t number, std::uint64_t ahead, timestamp at) {
+  auto& b = books_[place];
+  const bool full = b.open.size() - std::min(b.open.size(), exceptions_[place].accepted.size()) >= open_max_;
+  if ((b.groups.empty() && !full) || !may_group(place, number)) return false;
+  b.groups.resize(groups_max);
   auto& g = b.groups[group_of(number)];
   if (g.sum == 0) {
     if (!full) return false;
@@ -117,13 +160,18 @@ book_sums::summary book_sums::of(std::size_t place, timestamp broken_before, std
   summary s;
   s.left = static_cast<std::int64_t>(b.left);
   s.right = static_cast<std::int64_t>(b.right);
-  s.open = b.open.size();
   for (const auto& g : b.groups) {
     if (g.sum == 0) continue;
     ++s.groups;
     if (g.since_ms < broken_before.ms) ++s.groups_broken;
   }
   for (const auto& [number, of] : b.open) {
+    if (is_written_off(place, number, of)) {
+      ++s.written_off;
+      s.written_off_amount += static_cast<std::int64_t>(of.left - of.right);
+      continue;
+    }
+    ++s.open;
     if (of.since_ms < broken_before.ms) ++s.broken;
     if (listed_max == 0) continue;
     const auto left = static_cast<std::int64_t>(of.left), right = static_cast<std::int64_t>(of.right);

@@ -4,12 +4,16 @@
 // counted in groups. A group has one sum, to which each number adds its difference times a factor derived from the number. The sum is zero
 // once all numbers balance, and a missing payment is not hidden by another order's double payment.
 //
-// Not thread-safe. Memory: open_max numbers and 16 KiB of groups for each book.
+// An operator may write off a difference. The number then counts as balanced while its difference is zero or exactly that one.
+//
+// Not thread-safe. Memory: open_max numbers and 16 KiB of groups for each book, and the numbers that are never grouped.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -33,9 +37,17 @@ class book_sums {
     std::size_t open = 0;                       ///< numbers whose sides differ
     std::size_t broken = 0;                     ///< of those, the ones unbalanced since before `broken_before`
     std::size_t groups = 0, groups_broken = 0;  ///< the same counts for groups
+    std::size_t written_off = 0;                ///< numbers that have their accepted difference; they are not open
+    std::int64_t written_off_amount = 0;        ///< the sum of those differences
     std::vector<difference> oldest;
 
     bool balanced() const noexcept { return open == 0 && groups == 0; }
+  };
+
+  struct number_difference {
+    std::size_t book = 0;
+    std::uint64_t number = 0;
+    std::int64_t amount = 0;  ///< left minus right
   };
 
   book_sums(const system_declaration& system, std::size_t open_max);
@@ -49,6 +61,14 @@ class book_sums {
   bool balanced() const noexcept;
   /// Changes with the books' events, sides and amounts.
   std::string names() const;
+
+  /// Left minus right. Nothing: only the sum of the number's group is known.
+  std::optional<std::int64_t> difference_of(std::size_t place, std::uint64_t number) const;
+  std::int64_t accepted_of(std::size_t place, std::uint64_t number) const;
+  /// Replaces the accepted difference of a number whose own is known. Such a number is never grouped. It is not part of encode().
+  void accept(const number_difference& d);
+  /// Forgets all that was counted. With `ungroups`, the numbers of the groups that do not balance now are never grouped again.
+  void clear(bool ungroups = false);
 
   /// Summarizes the book at this index, with up to `listed_max` differences, oldest first.
   summary of(std::size_t place, timestamp broken_before = {}, std::size_t listed_max = 0) const;
@@ -80,13 +100,21 @@ class book_sums {
     const book_entry* entry;
   };
 
-  void add(book& b, std::uint64_t number, book_side side, std::uint64_t amount, timestamp at);
-  bool add_to_group(book& b, std::uint64_t number, std::uint64_t ahead, timestamp at) const;
+  struct exceptions {
+    std::unordered_map<std::uint64_t, std::int64_t> accepted;
+    std::set<std::size_t> ungrouped;
+  };
+
+  void add(std::size_t place, std::uint64_t number, book_side side, std::uint64_t amount, timestamp at);
+  bool is_written_off(std::size_t place, std::uint64_t number, const sides& s) const;
+  bool may_group(std::size_t place, std::uint64_t number) const;
+  bool add_to_group(std::size_t place, std::uint64_t number, std::uint64_t ahead, timestamp at);
 
   const std::vector<book_declaration>& declared_;
   const std::size_t open_max_;
   std::vector<line> lines_;  // by event
   std::vector<book> books_;
+  std::vector<exceptions> exceptions_;  // by book
 };
 
 }  // namespace crema

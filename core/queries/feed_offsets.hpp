@@ -4,6 +4,7 @@
 // FROZEN: docs/formats/tables.md.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -21,6 +22,32 @@ constexpr std::uint32_t bucket_of(std::uint64_t id, std::uint32_t shards) noexce
 }
 /// Partitions of a topic in each shard, unless it is an alias that names another number.
 inline constexpr std::uint32_t default_parts = 8;
+
+/// After a recovery, the offsets in all partitions of the shard continue above those of any lost event. So an offset never names two
+/// events, and a reader that has read lost ones continues with the first new one, wherever it keeps its position.
+struct offset_jump {
+  std::uint64_t sequence = 0;  ///< where the journal ended
+  std::uint64_t offset = 0;    ///< of the next event in each partition
+
+  /// `last`: the offset of the jump before, or 0. Lost data may have had later jumps, so the time in microseconds is the bound: no
+  /// partition gets events that fast.
+  static offset_jump after(std::uint64_t last, std::uint64_t sequence, std::uint64_t now_ms) {
+    constexpr std::uint64_t without_clock = 1ULL << 32U;
+    return {sequence, now_ms * 1000 > std::max(last, without_clock) ? now_ms * 1000 : last + without_clock};
+  }
+  std::string encode() const {
+    std::string out;
+    for (const auto n : {sequence, offset}) wire::put_varint(out, n);
+    return out;
+  }
+  /// Throws decode_error.
+  static offset_jump decode(std::string_view note) {
+    wire::reader in(note);
+    return {in.varint(), in.varint()};
+  }
+};
+/// Of the shard's notes that have them, in order.
+inline constexpr const char* offset_jumps_prefix = "jumps/";
 
 /// The topic ("SYSTEM", "SYSTEM.CONTEXT" or "ALIAS=TOPIC/PARTS"), and the partition.
 using partition_key = std::pair<std::string, std::uint32_t>;

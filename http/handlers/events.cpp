@@ -295,7 +295,7 @@ action handle_batch(const site& s, const call_ptr& c) {
     feed::take_batch(from, wanted, [&facade, answer](result<feed::batch> taken) {
       if (!taken) return answer->refuse(taken.why());
       response made{200, content::ndjson, std::move(taken->body)};
-      made.header("Crema-History", facade.history());
+      made.header("Crema-History", taken->history.empty() ? facade.history() : taken->history);
       if (!taken->receipt_text.empty()) made.header("Crema-Receipt", taken->receipt_text);
       answer->give(std::move(made));
     });
@@ -402,7 +402,7 @@ action acknowledge_batch(const site& s, const call_ptr& c) {
   if (!receipt || receipt->of->system != system_in_feed(s))
     return render(invalid_field("receipt", "the header Crema-Receipt of a batch is expected, unchanged."), c->r);
   if (const auto p = authorize_events(s, *c, receipt->of->context)) return render(*p, c->r);
-  if (!s.facade.history().empty() && receipt->history != s.facade.history())
+  if (const auto history = s.topics->history_of(*receipt->of, receipt->partition); !history.empty() && receipt->history != history)
     return render(
         problem{problem_code::place_lost, "The receipt belongs to another history: the data was restored or recovered. Fetch a new batch."},
         c->r);

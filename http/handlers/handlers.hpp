@@ -90,6 +90,10 @@ action change_backlog(const site& s, const call_ptr& c);
 action resume_calls(const site& s, const call_ptr& c);
 action resolve_call(const site& s, const call_ptr& c);
 
+// losses.cpp
+action list_losses(const site& s, const call_ptr& c);
+action settle_losses(const site& s, const call_ptr& c);
+
 // erasures.cpp
 action handle_erasures(const site& s, const call_ptr& c);
 
@@ -129,6 +133,9 @@ action complete_oidc_sign_in(const site& s, const call_ptr& c);
 bool is_handled_remotely(const system_facade& facade, const request& r);
 /// Forwards the request to the leader. `base`: the base URL of links in the response.
 operation_plan ask_leader(system_facade& facade, const request& r, std::string base);
+using shard_answers = std::vector<result<node_response>>;  ///< by shard
+/// Sends the request to the leader of each shard. `done` is called once, on any thread.
+void ask_all_leaders(const site& s, const node_request& asked, const std::function<void(const shard_answers&)>& done);
 /// Serves a leader-only path: locally, through the leader, or by merging the responses of all shard leaders.
 action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& path);
 /// /actuator/faults in a cluster: node and peer connection faults are handled here, the others by one shard or by all.

@@ -46,8 +46,6 @@ void name_shard(json& document, std::size_t shard) {
     if (item.contains("id")) item["shard"] = shard;
 }
 
-using shard_answers = std::vector<result<node_response>>;  // by shard
-
 shard_mask missing_in(const shard_answers& answers) {
   shard_mask missing;
   for (std::size_t shard = 0; shard < answers.size(); ++shard) missing[shard] = !answers[shard] || answers[shard]->status == 503;
@@ -83,33 +81,10 @@ std::size_t count_shards(const system_facade& facade) { return std::max<std::siz
 
 // Asks the leader of each shard, and has `combine` make one response.
 operation_plan ask_each_shard(const site& s, node_request asked, std::function<response(const shard_answers&, const request&)> combine) {
-  return {[&s, &facade = s.facade, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
-    struct gathering {
-      std::mutex mutex;
-      shard_answers answers;
-      std::size_t open;
-    };
-    const auto all = std::make_shared<gathering>();
-    all->answers.assign(all->open = count_shards(facade), node_response());
-    for (std::size_t shard = 0; shard < count_shards(facade); ++shard) {
-      auto of_shard = asked;
-      of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
-      auto* const others = facade.shard(shard).others();
-      const auto take = [all, shard, done, combine, others](result<node_response> a) {
-        if (!a) others->mark_unavailable();
-        std::unique_lock lock(all->mutex);
-        all->answers[shard] = std::move(a);
-        if (--all->open > 0) return;
-        lock.unlock();
-        done([all, combine](const request& now) { return combine(all->answers, now); });
-      };
-      if (others == nullptr)
-        s.run_slowly([&s, of_shard, take] { handle_node(s, of_shard, take); });
-      else if (others->is_unavailable())
-        take(rejection::stopped("No leader can be reached; try again."));
-      else
-        others->ask_leader(of_shard, take);
-    }
+  return {[&s, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
+    ask_all_leaders(s, asked, [done, combine](const shard_answers& answers) {
+      done([answers, combine](const request& now) { return combine(answers, now); });
+    });
   }};
 }
 
@@ -213,8 +188,39 @@ operation_plan ask_leader(system_facade& facade, const request& r, std::string b
   }};
 }
 
+void ask_all_leaders(const site& s, const node_request& asked, const std::function<void(const shard_answers&)>& done) {
+  auto& facade = s.facade;
+  struct gathering {
+    std::mutex mutex;
+    shard_answers answers;
+    std::size_t open;
+  };
+  const auto all = std::make_shared<gathering>();
+  all->answers.assign(all->open = count_shards(facade), node_response());
+  for (std::size_t shard = 0; shard < count_shards(facade); ++shard) {
+    auto of_shard = asked;
+    of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
+    auto* const others = facade.shard(shard).others();
+    const auto take = [all, shard, done, others](result<node_response> a) {
+      if (!a) others->mark_unavailable();
+      std::unique_lock lock(all->mutex);
+      all->answers[shard] = std::move(a);
+      if (--all->open > 0) return;
+      lock.unlock();
+      done(all->answers);
+    };
+    if (others == nullptr)
+      s.run_slowly([&s, of_shard, take] { handle_node(s, of_shard, take); });
+    else if (others->is_unavailable())
+      take(rejection::stopped("No leader can be reached; try again."));
+    else
+      others->ask_leader(of_shard, take);
+  }
+}
+
 action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& path) {
   const auto& r = c->r;
+  if (path.answer == settle_losses && !r.from_node) return settle_losses(s, c);
   const auto* const asked = c->target.parameter("shard");
   auto shard = parse_number(asked == nullptr ? std::string_view() : *asked);
   if (!s.shards.empty() && path.path.find("{call}") != std::string_view::npos) {

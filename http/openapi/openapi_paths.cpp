@@ -606,6 +606,9 @@ void add_management(json& paths, const server_settings& settings) {
   add("post", "/actuator/calls/resume", "Resume calls after a restore", nothing, {400, 415});
   add("post", "/actuator/calls/{call}/resolve", "Resolve a call with its service's response, or as unknown", nothing, {404, 409, 415, 422},
       "callResolution");
+  const auto settled = done("The items are settled.", "settlementOutcome");
+  add("post", "/actuator/losses/resolve", "Resolve an open item whose books balance", settled, {404, 409, 504}, "resolveRequest");
+  add("post", "/actuator/losses/write-off", "Write off one open item, or all", settled, {404, 504}, "writeOffRequest");
   const std::string node = "/actuator/cluster/{node}";
   add("delete", node, "Remove a permanently lost node from the cluster", nothing, {404, 409});
   add("post", node + "/drain", "Drain a node of leadership and requests before stopping it", nothing, {404, 409, 415});

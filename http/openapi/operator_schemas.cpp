@@ -69,6 +69,7 @@ json health_schema() {
                          {"problems", list_of(text)},
                          {"details", map_of(object({up_or_degraded}, {{{"succeededUntil", "dueAt", "lastError"}, text}}))}})},
       {"versions", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
+      {"losses", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
       {"viewCopy", object({up_or_degraded, {"connected", boolean_schema}}, {{"behind", number}})},
       {"budgets", object({{"status", one_of({"DEGRADED"})}, {"details", map_of(text)}})},
       {"backup", object({up_or_degraded}, {{"ageMs", number}, {"appendOnly", boolean_schema}})},
@@ -273,6 +274,7 @@ void add_book_schemas(json& all) {
   all["countedBook"] =
       object({status, {{"name", "says"}, text}, sides, {{"open", "broken"}, number}, {"differences", several("bookDifference")}},
              {{"groups", number},
+              {"writtenOff", described(object({{{"numbers", "difference"}, number}}), "By this difference, left exceeds right.")},
               {"comparedUntil", described(text, "The outside records have been read up to this time.")},
               {"overdue", described(text, "Why the book is not known to balance.")}});
   const auto books = object(
@@ -282,6 +284,22 @@ void add_book_schemas(json& all) {
     "books": [{"name": "drinks", "says": "Each valid order has a drink.", "status": "pending",
                "left": {"name": "orders", "sum": 12}, "right": {"name": "drinks", "sum": 11}, "open": 1, "broken": 0,
                "differences": [{"of": "order/17", "left": 1, "right": 0, "since": "2021-02-25T04:28:24.716Z", "status": "pending"}]}]})"));
+}
+
+void add_loss_schemas(json& all) {
+  const members id{"id", described(not_empty, "The aggregate with which the conversation began, such as order/10.")};
+  const members reason{"reason", with(not_empty, "maxLength", 1000)};
+  all["lossItem"] = object({id,
+                            {{"at", "lostBy"}, text},
+                            {"aggregates", described(list_of(text), "They have steps that depend on lost ones.")},
+                            {"numbers", described(map_of(list_of(number)), "By book: the numbers that may not balance.")}},
+                           {{"settlement", object({{"how", one_of({"resolved", "writtenOff"})}, {{"at", "by", "reason"}, text}})}});
+  const members complete{"complete", described(boolean_schema, "False if a shard has more than 1,000 open items.")};
+  all["losses"] = object({{{"open", "settled"}, several("lossItem")}, complete});
+  all["resolveRequest"] = with_example(object({id}, {reason}), {{"id", "order/10"}});
+  all["writeOffRequest"] = with_example(object({reason}, {id, {"all", described(boolean_schema, "True, in place of `id`.")}}),
+                                        {{"all", true}, {"reason", "The payments were lost with a disk."}});
+  all["settlementOutcome"] = object({{"settled", list_of(text)}, complete});
 }
 
 void add_group_schemas(json& all) {
@@ -321,6 +339,7 @@ json operator_schemas() {
   add_cluster_schemas(all);
   add_fault_schemas(all);
   add_book_schemas(all);
+  add_loss_schemas(all);
   add_group_schemas(all);
   return all;
 }

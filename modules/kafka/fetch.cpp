@@ -28,23 +28,24 @@ error check_partition(const feed::event_feed& events, const named_topic& t, std:
 
 // False: the answer is full.
 bool read_shard(const request& r, feed::shard_index& index, const std::vector<fetched_partition*>& wanted, std::size_t& room) {
-  std::vector batches(wanted.size(), record_batch(r.at.events.systems()[wanted.front()->of->system].facade->history()));
+  std::vector batches(wanted.size(), record_batch(r.at.events.history_of(*wanted.front()->of, wanted.front()->partition)));
   const bool shows_principals = http::may_see_principals(r.requester.get());
   std::vector<feed::partition_read> reads;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto take = [&p = *wanted[i], &batch = batches[i], &room, shows_principals](const feed::partition_event& e) {
+      ++p.count;
       room -= std::min(room, batch.add(*p.of->declared, e, shows_principals));
       return room > 0 && batch.size() < p.bytes_max;
     };
     reads.push_back({wanted[i]->of->select(wanted[i]->partition), wanted[i]->offset, take});
-    batches[i].reserve(2 * std::min(room / wanted.size(), (index.end_of(reads[i].of) - reads[i].next) * usual_record_bytes));
+    batches[i].reserve(2 * std::min(room / wanted.size(), index.events_from(reads[i].of, reads[i].next) * usual_record_bytes));
   }
   const bool has_capacity = index.read(reads);
   auto by = r.at.settings.compressed_by;
   if (by == compression::zstd && r.version < first_version_with_zstd) by = compression::none;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     wanted[i]->records = std::move(batches[i]).finish(by);
-    wanted[i]->count = reads[i].next - wanted[i]->offset;
+    wanted[i]->next = reads[i].next;
   }
   return has_capacity;
 }
@@ -81,12 +82,14 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
 
   // An offset beyond the end may be from a node that is further. "Out of range" would make the client jump, so it has to be certain.
   void start() {
-    const auto is_beyond = [this](const fetched_partition& p) { return p.why == error::none && p.offset > end_of(p); };
+    const auto is_beyond = [this](const fetched_partition& p) {
+      return p.why == error::none && events_.is_beyond(*p.of, p.partition, p.offset);
+    };
     if (events_.is_indexed() && std::none_of(wanted_.begin(), wanted_.end(), is_beyond)) return wait();
     events_.await_linearizable([this, self = shared_from_this(), is_beyond](bool is_current) {
       if (!is_current) return send_elsewhere();
       for (auto& p : wanted_)
-        if (is_beyond(p)) p.why = error::offset_out_of_range;
+        if (is_beyond(p)) p.why = events_.is_down(*p.of, p.partition) ? error::not_leader_or_follower : error::offset_out_of_range;
       wait();
     });
   }
@@ -99,7 +102,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     std::uint64_t waiting = 0;
     for (const auto& p : wanted_) {
       if (p.why != error::none) return true;
-      waiting += end_of(p) - p.offset;
+      waiting += events_.events_from(*p.of, p.partition, p.offset);
     }
     return waiting * usual_record_bytes >= bytes_min_ && waiting > 0;
   }
@@ -142,7 +145,7 @@ class pending_fetch : public std::enable_shared_from_this<pending_fetch> {
     answer();
     if (!is_behind) return;
     for (auto& p : wanted_) {
-      p.offset += std::exchange(p.count, 0);
+      if (std::exchange(p.count, 0) > 0) p.offset = p.next;
       if (p.why == error::none) p.revision = revision_of(p);
     }
     if (!read_partitions(*r_, wanted_)) r_->from->read_ahead = std::move(wanted_);

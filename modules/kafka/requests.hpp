@@ -75,6 +75,7 @@ struct fetched_partition {
   error why = error::none;
   std::string records = {};
   std::uint64_t count = 0;     ///< of the records
+  std::uint64_t next = 0;      ///< the offset after them
   std::uint64_t revision = 0;  ///< of their shard, before they were read ahead
 };
 

@@ -148,15 +148,13 @@ std::vector<std::string> backup_catalog::expired(const base_backup& in_use, std:
   return keys;
 }
 
-std::vector<std::string> backup_catalog::abandoned(std::uint64_t pending, std::uint64_t now_ms) const {
-  constexpr std::uint64_t spared_ms = 3'600'000;
-  std::set<std::uint64_t> named{pending};
+std::map<std::uint64_t, std::vector<std::string>> backup_catalog::unnamed_bases() const {
+  std::set<std::uint64_t> named;
   for (const auto& [id, batch] : batches_) named.insert(batch.base);
   const bool has_another = best_chain().has_value();
-  std::vector<std::string> keys;
+  std::map<std::uint64_t, std::vector<std::string>> keys;
   for (const auto& [id, base] : bases_)
-    if (!named.contains(id) && (complete_base(id) == nullptr || (has_another && base.of.at_ms + spared_ms <= now_ms)))
-      keys.insert(keys.end(), base.keys.begin(), base.keys.end());
+    if (!named.contains(id) && (has_another || complete_base(id) == nullptr)) keys[id] = base.keys;
   return keys;
 }
 

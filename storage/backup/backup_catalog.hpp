@@ -76,9 +76,8 @@ class backup_catalog {
   const base_backup* complete_base(std::uint64_t id) const;
   /// The keys of all that precedes the newest base backup from before `keep_from_ms`. Never any that `in_use` or its successors need.
   std::vector<std::string> expired(const base_backup& in_use, std::uint64_t keep_from_ms) const;
-  /// The keys of the base backups that no batch names, except the one with the id `pending`. A complete one is spared for an hour,
-  /// since a former leader may still name it, and for as long as no other can be restored.
-  std::vector<std::string> abandoned(std::uint64_t pending, std::uint64_t now_ms) const;
+  /// The keys of the base backups that no batch names, by their ids. Without the complete ones while no other can be restored.
+  std::map<std::uint64_t, std::vector<std::string>> unnamed_bases() const;
   /// The keys of the batches whose commits are also in the predecessors of `tip`.
   std::vector<std::string> superseded(const commit_batch& tip) const;
 

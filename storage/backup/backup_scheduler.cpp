@@ -54,7 +54,7 @@ void backup_scheduler::maintain(std::size_t shard) {
 void backup_scheduler::follow_leadership(std::size_t shard) {
   const auto& from = parts_.shards[shard];
   const auto history = from.leads() ? parts_.history() : std::string();
-  if (history.empty() == !state_of(shard).writer) return;
+  if (const auto writer = state_of(shard).writer; history == (writer ? writer->history() : std::string())) return;
   finish(shard);  // there may be no next leader
   shard_state next;
   if (!history.empty())

@@ -24,7 +24,7 @@ class backup_scheduler {
     std::chrono::milliseconds base_interval, retention;
     node_store_options store;
     std::string folder;                    ///< of the system: empty, or "hotel/"
-    std::function<std::string()> history;  ///< empty: nothing is to be sent yet
+    std::function<std::string()> history;  ///< of the first shard. Empty: nothing is to be sent yet
     std::vector<source> shards;
     std::function<std::int64_t()> wall_ms, steady_ms;
     retry_policy retries;  ///< its `random` is used for ids, too
@@ -34,7 +34,7 @@ class backup_scheduler {
 
   explicit backup_scheduler(parts p);
 
-  /// Begins or ends to write the shard, as this node leads it or not.
+  /// Begins or ends to write the shard, as this node leads it or not. A new history gets a new writer.
   void follow_leadership(std::size_t shard);
   /// Does that, and sends the shard's commits. Call it once in each `send_interval`.
   void follow_commits(std::size_t shard);

@@ -1,6 +1,7 @@
 #include "storage/backup/backup_writer.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <numeric>
 
@@ -23,8 +24,18 @@ namespace crema::storage {
 namespace {
 
 constexpr std::uint64_t merged_bytes_max = 4U << 20U;
-// The key of the last batch that was sent from this directory. After a restart, no commit in the buffer may overlap with it.
-constexpr auto last_batch_file_name = "last-batch";
+// The last batch that was sent from this directory. After a restart, no commit in the buffer may overlap with it.
+struct last_batch {
+  static constexpr auto file_name = "last-batch";
+  std::string key, history;
+
+  static last_batch read(const std::filesystem::path& directory) {
+    last_batch found;
+    std::ifstream(directory / file_name) >> found.key >> found.history;
+    return found;
+  }
+  void write(const std::filesystem::path& directory) const { std::ofstream(directory / file_name) << key << ' ' << history; }
+};
 
 // The clock may have been set back.
 bool are_apart(std::uint64_t a_ms, std::uint64_t b_ms, std::chrono::milliseconds interval) {
@@ -103,8 +114,7 @@ bool backup_writer::is_diverged(const backup_catalog& stored) const {
 }
 
 std::optional<commit_batch> backup_writer::find_own_tip(const backup_catalog& stored) const {
-  std::string last_sent;
-  std::ifstream(parts_.directory / last_batch_file_name) >> last_sent;
+  const auto last_sent = last_batch::read(parts_.directory).key;
   for (const auto& tip : stored.tips())
     if (own_digest(tip.end) == tip.digest ? !contradicts_buffer(stored, tip)
                                           : tip.end == parts_.commits.held().start && tip.key() == last_sent)
@@ -153,6 +163,7 @@ void backup_writer::check_store(std::uint64_t now_ms) {
     } else {
       foreign_backup_marker.remove(parts_.directory);
       send_ancestors(now_ms);
+      mark_own_ancestor(now_ms);
       const std::lock_guard lock(mutex_);
       chain_.tip = tip;
     }
@@ -250,7 +261,7 @@ void backup_writer::append(const chain_state& to, const commit_buffer::write_set
   const auto replaced = reaches_base ? recent_.size() : merge_with_recent(sent);  // each base backup stays named by a batch
   assert_that(next.end - next.start == sent.commits.size() && !next.is_sample(), "a batch has each commit after its parent");
   put(next.key(), batch_content(sent.commits));
-  std::ofstream(parts_.directory / last_batch_file_name) << next.key();  // its loss costs only a base backup
+  last_batch{next.key(), parts_.history}.write(parts_.directory);  // its loss costs only a base backup
   parts_.commits.drop_before(next.end);
   {
     const std::lock_guard lock(mutex_);
@@ -280,6 +291,15 @@ void backup_writer::send_ancestors(std::uint64_t now_ms) {
   for (const auto ancestor : missing) put(ancestor_mark{ancestor, shards, now_ms, parts_.random()}.key(), {});
 }
 
+// If the first shard was recovered alone, the others wrote to the old history until they heard of it, which may be after its mark.
+void backup_writer::mark_own_ancestor(std::uint64_t now_ms) {
+  const auto history = last_batch::read(parts_.directory).history;
+  if (parts_.shard == 0 || history.size() != parts_.history.size() || history == parts_.history) return;
+  const auto shards = read_shard_position(*parts_.data.read()).shards;
+  const auto key = ancestor_mark{std::strtoull(history.c_str(), nullptr, 16), shards, now_ms + 1, parts_.random()}.key();
+  parts_.objects.put(folder_of_shard(history_folder_, 0) + key, seal_object(key, {}));
+}
+
 // Apart from the chain, so that a restore that ends before an erasure repeats it, too. So does a restore of an ancestor.
 void backup_writer::send_erasures() {
   auto erasures = stored_erasure_list(*parts_.data.read());
@@ -307,6 +327,7 @@ void backup_writer::send_base(std::uint64_t now_ms, const std::stop_token& stop)
   const auto number = chain().number;
   const scratch_directory copy(parts_.directory / base_backup_directory_name);
   const auto base = copy_data(copy.path, now_ms, stop);
+  failed_base_ = base.id;
   for (std::uint64_t part = 0; part < base.parts; ++part) send_part(copy.path / data_file_name, base, part, stop);
   if (list(folder_, bases_folder).complete_base(base.id) == nullptr)
     throw storage_error(storage_errc::io, "The store does not list the base backup that it has accepted; check the store.");
@@ -315,6 +336,7 @@ void backup_writer::send_base(std::uint64_t now_ms, const std::stop_token& stop)
     throw storage_error(storage_errc::outdated,
                         "The store does not keep up with the commits; use a faster one, or raise backup.bufferBytes.");
   chain_.next_base = base;
+  failed_base_ = 0;
 }
 
 base_backup backup_writer::copy_data(const std::filesystem::path& copy, std::uint64_t now_ms, const std::stop_token& stop) const {
@@ -330,6 +352,20 @@ void backup_writer::send_part(const std::filesystem::path& file, const base_back
   });
 }
 
+// A listing that lags may omit the last parts of a base backup, or the batches that name it, and a former leader may still send them. So
+// only this writer's own failure counts at once.
+void backup_writer::remove_abandoned(const backup_catalog& stored, std::uint64_t pending, std::uint64_t now_ms) {
+  constexpr std::chrono::hours spared_for{1};
+  const auto before = std::exchange(unnamed_since_ms_, {});
+  std::vector<std::string> keys;
+  for (auto& [id, of_base] : stored.unnamed_bases()) {
+    if (id == pending) continue;
+    const auto since_ms = unnamed_since_ms_[id] = before.contains(id) ? before.at(id) : now_ms;
+    if (id == failed_base_ || are_apart(since_ms, now_ms, spared_for)) std::ranges::move(of_base, std::back_inserter(keys));
+  }
+  remove(folder_, keys);
+}
+
 // It needs no chain of its own, because a full store accepts none.
 std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::chrono::milliseconds retention) {
   const auto own = chain();
@@ -337,8 +373,7 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
   if (check_conflict(stored, &agreeing_)) report_conflict(parts_.id);
   if (is_diverged(stored)) refuse_foreign_backup();
   if (own.tip && own.tip->base != 0 && !stored.chain_to(*own.tip)) break_chain(own.number);
-  // A listing that lags may omit the batches that name a base backup.
-  if (!own.tip || stored.has(*own.tip)) remove(folder_, stored.abandoned(own.next_base ? own.next_base->id : 0, now_ms));
+  if (!own.tip || stored.has(*own.tip)) remove_abandoned(stored, own.next_base ? own.next_base->id : 0, now_ms);
   const auto needed = stored.best_chain();
   if (!needed) return std::nullopt;
   if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);  // a bucket's own expiry removes them

@@ -46,6 +46,7 @@ class backup_writer {
 
   explicit backup_writer(parts p) : parts_(std::move(p)) {}
 
+  const std::string& history() const { return parts_.history; }
   /// Sends all changes so far. Returns whether they can be restored, which needs a base backup. `is_last`: it also sends the housekeeping,
   /// which the next writer may not have.
   bool send_commits(std::uint64_t now_ms, bool is_last = false);
@@ -93,6 +94,8 @@ class backup_writer {
   void append(const chain_state& to, const commit_buffer::write_sets& commits, std::uint64_t complete_at_ms);
   std::vector<std::uint64_t> ancestors() const;
   void send_ancestors(std::uint64_t now_ms);
+  void mark_own_ancestor(std::uint64_t now_ms);
+  void remove_abandoned(const backup_catalog& stored, std::uint64_t pending, std::uint64_t now_ms);
   void send_erasures();
   void expire_ancestors(std::uint64_t keep_from_ms);
   base_backup copy_data(const std::filesystem::path& copy, std::uint64_t now_ms, const std::stop_token& stop) const;
@@ -107,8 +110,10 @@ class backup_writer {
   std::optional<std::uint64_t> diverged_tip_;   // of the backup, at that check
   std::exception_ptr check_error_;              // of that check
   bool has_conflict_ = false, has_unchecked_changes_ = false;
-  std::deque<sent_batch> recent_;  // the end of the chain, as far as it may still be merged
-  agreeing_batches agreeing_;      // as expire() has found
+  std::deque<sent_batch> recent_;                            // the end of the chain, as far as it may still be merged
+  agreeing_batches agreeing_;                                // as expire() has found
+  std::map<std::uint64_t, std::uint64_t> unnamed_since_ms_;  // by the id of a base backup, likewise
+  std::uint64_t failed_base_ = 0;                            // the id of the last one that send_base() began and did not finish
   std::atomic<bool> is_append_only_ = false;
   std::uint64_t sampled_end_ = 0;
   mutable std::mutex mutex_;

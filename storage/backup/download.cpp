@@ -186,12 +186,14 @@ downloaded_backup download_backup(object_store& from, const stored_history& hist
                                   const download_options& options) {
   std::vector<shard_download> shards;
   std::vector<std::string> keys;
-  while (shards.size() < history.shards().size()) shards.emplace_back(from, history, shards.size(), options).add_keys(keys);
+  for (std::size_t s = 0; s < history.shards().size(); ++s)
+    if (options.only_shard.value_or(s) == s) shards.emplace_back(from, history, s, options).add_keys(keys);
   fetch(from, keys, options);
   progress_meter progress(options.job, "applying the commits", keys.size());
   downloaded_backup result;
   for (std::size_t s = 0, objects = 0; const auto& shard : shards) {
-    if (shard.write(shards.size() > 1 ? to / name_of_shard(s++) : to, [&] { progress.reach(objects++); }) > shards.size())
+    if (shard.write(shards.size() > 1 ? to / name_of_shard(s++) : to, [&] { progress.reach(objects++); }) > shards.size() &&
+        !options.only_shard)
       throw_format_error("the backup is not complete: " + name_of_shard(shards.size()) +
                          " is missing; copy all of it again, or use another");
     result.is_single = result.is_single || shard.is_single();

@@ -19,6 +19,7 @@ struct download_options {
   std::filesystem::path cache;
   job_options job = [](const std::string&, std::uint64_t) {};
   std::size_t parallel_requests = 1;
+  std::optional<std::size_t> only_shard = {};  ///< its data file is written directly into the target
 };
 
 struct downloaded_backup {

@@ -59,7 +59,7 @@ class filtered_store final : public wrapping_store {
   filtered_store(std::shared_ptr<store> below, std::size_t bytes, learning how, std::function<void(const std::string&)> told)
       : wrapping_store(std::move(below)), groups_(bytes) {
     if (how == learning::at_opening)
-      learn({});
+      learn_unless_damaged();
     else
       learns_ = std::jthread([this, told = std::move(told)](const std::stop_token& stop) { learn_beside(stop, told); });
   }
@@ -72,6 +72,10 @@ class filtered_store final : public wrapping_store {
   }
 
  private:
+  void learn_unless_damaged() try { learn({}); } catch (const storage_error& e) {
+    if (e.code() != storage_errc::corrupt) throw;  // else the result stays "maybe", as after learn_beside()
+  }
+
   void learn_beside(const std::stop_token& stop, const std::function<void(const std::string&)>& told) noexcept {
     process::schedule_as_batch();
     std::string why;

@@ -6,7 +6,7 @@ namespace crema::storage {
 
 namespace {
 
-constexpr std::string_view lost_records_prefix = "lost.records/", lost_arrivals_prefix = "lost.arrivals/";
+constexpr std::string_view lost_records_prefix = "lost.records/";
 
 }  // namespace
 
@@ -27,23 +27,20 @@ bool has_read_lost_records(const snapshot& s, std::uint64_t position) {
          tail_number(at->value()) < position;
 }
 
-void put_lost_arrivals(transaction& tx, std::uint64_t number, const lost_arrivals& arrivals) {
-  wire::writer out;
-  out.varint(arrivals.from);
-  out.varint(to_number(arrivals.context));
-  out.raw(arrivals.messages);
-  tx.put(table::meta, std::string(lost_arrivals_prefix) + number_key(number), out.view());
+std::string pending_recovery::encode() const {
+  std::string out;
+  wire::put_varint(out, first_lost);
+  for (const auto fork : forks) wire::put_varint(out, fork);
+  return out;
 }
 
-std::vector<std::pair<std::string, lost_arrivals>> read_lost_arrivals(const snapshot& s) {
-  std::vector<std::pair<std::string, lost_arrivals>> all;
-  const auto at = s.open(table::meta);
-  for (bool there = at->seek(lost_arrivals_prefix); there && at->key().starts_with(lost_arrivals_prefix); there = at->next()) {
-    wire::reader in(at->value());
-    all.emplace_back(at->key(),
-                     lost_arrivals{static_cast<shard_id>(in.varint()), static_cast<stored_id>(in.varint()), std::string(in.rest())});
-  }
-  return all;
+std::optional<pending_recovery> pending_recovery::read(const snapshot& s) {
+  const auto bytes = s.get(table::meta, key);
+  if (!bytes) return std::nullopt;
+  wire::reader in(*bytes);
+  pending_recovery found{in.varint()};
+  while (!in.done()) found.forks.push_back(in.varint());
+  return found;
 }
 
 }  // namespace crema::storage

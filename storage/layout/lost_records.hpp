@@ -1,12 +1,10 @@
-// What a shard knows that was restored alone, while the others went on. In the table `meta`: docs/formats/tables.md.
+// What a shard knows that was recovered alone, while the others went on. In the table `meta`: docs/formats/tables.md.
 #pragma once
 
+#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include <crema/placement.hpp>
-#include <crema/stored_id.hpp>
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -18,15 +16,20 @@ std::uint64_t end_of_lost_records(const snapshot& s);
 /// Whether a reader of the journal that has come to this position has read any of them.
 bool has_read_lost_records(const snapshot& s, std::uint64_t position);
 
-/// Messages that another shard has delivered, and whose arrival is lost. They arrive again before any others.
-struct lost_arrivals {
-  shard_id from = 0;
-  stored_id context{};
-  std::string messages;  ///< encode_message() of each
+/// Present: another shard knows records that this one lacks, so it must not serve → the error of each start. FROZEN.
+inline constexpr std::string_view gone_back_key = "lost.noticed";
+
+/// Present until a recovered shard has heard from all others (actors/messaging/shard_recovery.hpp).
+struct pending_recovery {
+  static constexpr std::string_view key = "lost.pending";  ///< FROZEN
+
+  std::uint64_t first_lost = 1;  ///< where its journal ended
+  /// By shard: from this sequence on, that one knows other records than this journal has. Empty until the journal has resumed.
+  std::vector<std::uint64_t> forks{};
+
+  std::string encode() const;
+  /// Throws decode_error.
+  static std::optional<pending_recovery> read(const snapshot& s);
 };
-/// They are read in the order of `number`. The caller commits.
-void put_lost_arrivals(transaction& tx, std::uint64_t number, const lost_arrivals& arrivals);
-/// Each with its key, to be erased when they are recorded. Throws decode_error.
-std::vector<std::pair<std::string, lost_arrivals>> read_lost_arrivals(const snapshot& s);
 
 }  // namespace crema::storage

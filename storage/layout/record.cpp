@@ -531,6 +531,15 @@ value decode_next_event(std::string_view& encoded, const type_catalog& types) {
   return decoded;
 }
 
+std::vector<record_ref> dependencies_of(const journal_record& r) {
+  auto all = r.causes;
+  if (r.arrived_from) all.push_back({*r.arrived_from, r.messages.back().first_id.sequence});
+  if (r.root) all.push_back(*r.root);
+  if (r.verdict) all.insert(all.end(), r.partners.begin(), r.partners.end());
+  if (r.intent && r.intent->chain) all.insert(all.end(), {r.intent->reservation, {r.intent->chain->shard, r.intent->chain->epoch}});
+  return all;
+}
+
 std::uint16_t partition_of(const address& a, std::uint16_t partitions, shard_id shards) noexcept {
   const auto n = a.key.empty() ? a.id / shards : XXH3_64bits(a.key.data(), a.key.size());
   return static_cast<std::uint16_t>(n % partitions);

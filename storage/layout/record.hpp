@@ -236,6 +236,9 @@ struct journal_record {
 
 using record_ptr = std::shared_ptr<const journal_record>;
 
+/// The records, in any shard, without which this one would not exist.
+std::vector<record_ref> dependencies_of(const journal_record& r);
+
 /// A key or an id, as it is stored.
 template <std::size_t N>
 std::string_view as_bytes(const std::array<std::uint8_t, N>& id) noexcept {

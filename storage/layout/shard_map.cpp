@@ -132,6 +132,10 @@ void shard_map::write_list(std::span<store* const> shards, const system_declarat
   }
 }
 
+void shard_map::put_list(transaction& tx, std::string_view listed) {
+  if (!listed.empty()) tx.put(table::meta, shard_map_list_key, listed);
+}
+
 std::string shard_map::list_old(const snapshot& now, const system_declaration& system) {
   if (const auto list = now.get(table::meta, shard_map_list_key)) return std::string(*list);
   if (std::ranges::any_of(system.contexts, [&](const auto& c) { return now.get(table::meta, allocated_before_key(c.id)).has_value(); }))

@@ -57,6 +57,8 @@ class shard_map {
 
   /// The old numbers and keys of all shards. Empty: there are none. Throws storage_error (format) if the list is missing.
   static std::string list_old(const snapshot& now, const system_declaration& system);
+  /// Gives that list to a shard that begins empty.
+  static void put_list(transaction& tx, std::string_view listed);
   /// For a node on which reading a shard may mean waiting: afterwards, of(), of_request() and is_old() read none. `listed`: list_old() of
   /// any shard. One thread. Throws decode_error.
   void learn(std::string_view listed);

@@ -78,6 +78,7 @@ struct verify_report {
   std::vector<std::string> faults;  ///< one sentence each, with the place; at most faults_max
   std::uint64_t faults_total = 0;
   std::uint64_t failed_builds = 0;  ///< faults that are no damage: a node starts, and retries them
+  bool has_open_items = false;      ///< one more such fault: only a running node can settle them
   std::string advice;               ///< how to repair them, if the usual advice does not apply
   std::vector<std::string> notes;   ///< no faults, but worth knowing: records that were dated by a wrong clock; at most notes_max
   bool readable = true;             ///< false: the file's pages are damaged, and nothing else was looked at; then there are faults

@@ -29,10 +29,12 @@ verify_report report_of(const page_report& pages) {
   if (can_begin(pages) && !pages.is_damaged(table::journal))
     report.advice += with_program_name("the journal is readable: 'crema restore' from this directory rebuilds everything else");
   else if (const auto last = last_before_damage(pages); last > 0)
-    report.advice += with_program_name("restore a backup, or the data before the damage with 'crema restore' from this directory --to ") +
-                     std::to_string(last);
+    report.advice +=
+        with_program_name(
+            "take a backup's data with 'crema recover', or the data before the damage with 'crema restore' from this directory --to ") +
+        std::to_string(last);
   else
-    report.advice += "restore a backup";
+    report.advice += with_program_name("take a backup's data with 'crema recover'");
   return report;
 }
 

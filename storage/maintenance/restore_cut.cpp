@@ -10,15 +10,6 @@ namespace crema::storage {
 
 namespace {
 
-std::vector<record_ref> dependencies_of(const journal_record& r) {
-  auto all = r.causes;
-  if (r.arrived_from) all.push_back({*r.arrived_from, r.messages.back().first_id.sequence});
-  if (r.root) all.push_back(*r.root);
-  if (r.verdict) all.insert(all.end(), r.partners.begin(), r.partners.end());
-  if (r.intent && r.intent->chain) all.insert(all.end(), {r.intent->reservation, {r.intent->chain->shard, r.intent->chain->epoch}});
-  return all;
-}
-
 class time_span {
  public:
   void add(timestamp at) {
@@ -44,7 +35,7 @@ std::string describe_inconsistency(const journal_record& r, shard_id lost, const
 }  // namespace
 
 // A record follows its dependencies in the merged order, so one pass finds all that must go.
-restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system, cut_choice choice) try {
+restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system) try {
   const auto types = system.catalog();
   restore_cut all;
   for (const auto* const s : shards) all.ends.push_back(next_sequence(*s->read()));
@@ -70,13 +61,14 @@ restore_cut choose_cut(std::span<const store* const> shards, const system_declar
     const auto lost = lacking_in(all);
     if (lost == needed.end()) continue;
     inconsistent.add(r.at);
-    all.inconsistencies.push_back({log.offset_of(*next), describe_inconsistency(r, lost->shard, system)});
+    all.inconsistencies.push_back({log.offset_of(*next), describe_inconsistency(r, lost->shard, system), lost->shard,
+                                   open_item_entries(r, shard, lost->shard, system)});
     const auto note = [&](const address& a) { all.last_numbers[a.context] = std::max(all.last_numbers[a.context], a.id); };
     note(r.correlation);
     if (r.intent) note(r.intent->root);
     for (const auto& m : r.messages) note(m.correlation), note(m.from);
   }
-  return choice == cut_choice::keeps_all || (omitted.is_long() && !inconsistent.is_long()) ? all : consistent;
+  return omitted.is_long() && !inconsistent.is_long() ? all : consistent;
 } catch (const std::runtime_error&) { return {}; }  // the restore reports the damage, unless its target is earlier
 
 }  // namespace crema::storage

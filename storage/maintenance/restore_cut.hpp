@@ -12,6 +12,7 @@
 
 #include <crema/declaration.hpp>
 #include "storage/store.hpp"
+#include "storage/tables/open_items.hpp"
 
 namespace crema::storage {
 
@@ -23,6 +24,8 @@ struct restore_cut {
   struct inconsistency {
     std::uint64_t offset = 0;
     std::string text;
+    shard_id lost_by = 0;
+    std::vector<meta_entry> open_items = {};
   };
 
   std::vector<std::uint64_t> ends = {};  ///< by shard: the records before this sequence are kept
@@ -30,9 +33,7 @@ struct restore_cut {
   std::map<std::uint16_t, std::uint64_t> last_numbers = {};  ///< by context: the highest that those records name
 };
 
-enum class cut_choice : bool { by_its_cost, keeps_all };
-
 /// Reads only the records after the sequence that all shards have reached. If those are damaged, the cut has no ends.
-restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system, cut_choice choice = cut_choice::by_its_cost);
+restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system);
 
 }  // namespace crema::storage

@@ -13,10 +13,16 @@ constexpr const char* copy_again = "; copy all of it again, or use a backup";
 
 }  // namespace
 
+bool lacks_replica(const std::filesystem::path& shard) {
+  const bool is_shard = shard.filename().string().starts_with(shard_directory_prefix) && std::filesystem::is_directory(shard);
+  const bool is_used = std::filesystem::exists(shard / data_file_name) || std::filesystem::exists(shard / contents_file_name);
+  return no_replica_marker.exists(shard) || (is_shard && !is_used);
+}
+
 shard_set::shard_set(const std::filesystem::path& directory) {
   for (const auto count = shards_in(directory); directories_.size() < count;) {
     const auto& shard = directories_.emplace_back(directory / name_of_shard(directories_.size()));
-    if (!std::filesystem::exists(shard / data_file_name) && !no_replica_marker.exists(shard))
+    if (!std::filesystem::exists(shard / data_file_name) && !lacks_replica(shard))
       throw_format_error(directory.string() + " is not complete: " + shard.filename().string() + " is missing" + copy_again);
   }
   has_shard_directories_ = !directories_.empty();

@@ -13,6 +13,9 @@
 
 namespace crema::storage {
 
+/// Whether the directory of a shard says that its data are on other nodes, or has yet to get any.
+bool lacks_replica(const std::filesystem::path& shard);
+
 class shard_set {
  public:
   /// Opens no data file. Throws storage_error (format) where a shard is missing before another.

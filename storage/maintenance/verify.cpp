@@ -21,6 +21,7 @@
 #include "storage/maintenance/record_batch.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/open_items.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/stored_books.hpp"
 
@@ -291,6 +292,7 @@ class books_check {
  public:
   explicit books_check(const verify_context& in) : in_(in), sums_(in.system, numbers_max) {
     in_.guarded([&] {
+      load_accepted_differences(in_.now, in_.system, sums_);
       if (const auto stored = stored_books::read(in_.now, in_.system)) {
         stored_ = stored->sums;
         stored_up_to_ = stored->position;
@@ -307,6 +309,11 @@ class books_check {
   // After all others: where they found damage, a difference proves nothing.
   void finish() {
     if (stored_up_to_ != 0) compare_stored();
+    in_.report.has_open_items = has_open_items(in_.now);
+    if (in_.report.has_open_items) {
+      if (in_.report.clean()) in_.report.advice = "start the nodes and settle the open items; see docs/operate/recover.md";
+      in_.fault(describe_open_items());
+    }
     if (!in_.report.clean() || given_up_ || in_.now.count(table::outbox) > 0 || in_.now.count(table::timers) > 0) return;
     for (std::size_t i = 0; i < in_.system.books.size(); ++i)
       if (is_within_shard(i)) report_imbalance(in_, sums_, i);
@@ -581,15 +588,15 @@ verify_report rebuild_and_verify(store& s, const system_declaration& system, con
 void throw_integrity_error(const std::string& integrity_warning, const verify_report& report) {
   throw storage_error(storage_errc::corrupt, integrity_warning + ", and it is incomplete. The first of " +
                                                  std::to_string(report.faults_total) + " faults: " + report.faults.front() +
-                                                 with_program_name(" 'crema verify' lists them; restore a backup, or the readable part of "
-                                                                   "the journal, into a new directory with 'crema restore'."));
+                                                 with_program_name(" 'crema verify' lists them. Take a backup's data with 'crema recover', "
+                                                                   "or the readable part of the journal with 'crema restore'."));
 }
 
 void check_integrity(store& s, const system_declaration& system, const job_options& job) {
   const auto integrity_warning = s.integrity_warning();
   if (integrity_warning.empty()) return;
   const auto report = verify(s, system, job);
-  if (report.faults_total > report.failed_builds) throw_integrity_error(integrity_warning, report);
+  if (report.faults_total > report.failed_builds + (report.has_open_items ? 1 : 0)) throw_integrity_error(integrity_warning, report);
   s.accept();
 }
 

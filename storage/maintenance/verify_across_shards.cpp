@@ -10,6 +10,7 @@
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
+#include "storage/tables/open_items.hpp"
 #include "storage/tables/stored_books.hpp"
 
 namespace crema::storage {
@@ -25,6 +26,7 @@ class cross_shard_check {
       cut_ = std::min(cut_, next_sequence(*now_.back()));
       stored_.push_back(stored_books::read(*now_.back(), system));
       counted_.emplace_back(system, verify_aggregates_max);
+      load_accepted_differences(*now_.back(), system, in_cut_);
     }
     map_.learn(shard_map::list_old(*now_.front(), system));
     in_.emplace(verify_context{*now_.front(), system, types_, partitions_of(*from.front()), report, totals_});

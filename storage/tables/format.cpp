@@ -10,6 +10,7 @@
 #include "core/values/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/layout/lost_records.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/stored_schema.hpp"
@@ -80,7 +81,8 @@ void record_declaration(transaction& tx, const system_declaration& system, shard
 
 void put_beginnings(transaction& tx, const system_declaration& system, std::uint16_t partitions, std::uint64_t new_history,
                     shard_position in) {
-  if (!is_empty(tx))  // whatever has entries has had a format from its first commit on
+  const bool succeeds_lost_shard = tx.get(table::meta, pending_recovery::key) && tx.count(table::journal) == 0;
+  if (!is_empty(tx) && !succeeds_lost_shard)  // whatever else has entries has had a format from its first commit on
     throw storage_error(storage_errc::corrupt, "this data is incomplete: it has no format version; restore a backup into a new directory");
   tx.put(table::meta, "format", number_key(format_version));
   tx.put(table::meta, "system", system.name);

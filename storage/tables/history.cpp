@@ -1,5 +1,6 @@
 #include "storage/tables/history.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <optional>
 #include <vector>
@@ -9,7 +10,10 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/layout/lineage.hpp"
+#include "storage/layout/lost_records.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/offset_jumps.hpp"
 #include "storage/tables/restore_marks.hpp"
 
 namespace crema::storage {
@@ -22,14 +26,7 @@ std::string lineage_of(const snapshot& s) {
   return std::string(s.get(table::meta, ancestors_key).value_or("")).append(s.get(table::meta, "history").value_or(""));
 }
 
-}  // namespace
-
-bool is_backup(const snapshot& s) {
-  const auto place = read_state_position(s);
-  return place && place->copy_of != 0;
-}
-
-void begin_history(transaction& tx, std::uint64_t id, timestamp now) {
+void replace_history(transaction& tx, std::uint64_t id, timestamp now) {
   const std::optional<std::string> before(tx.get(table::meta, "history"));
   if (!before) return;
   const auto ended = std::string(ended_history_prefix) + number_key(next_sequence(tx));
@@ -39,12 +36,37 @@ void begin_history(transaction& tx, std::uint64_t id, timestamp now) {
   {
     const auto at = tx.open(table::meta);
     for (bool there = at->seek(feed_notes_prefix); there && at->key().starts_with(feed_notes_prefix); there = at->next())
-      if (!at->key().starts_with(kept)) dropped.emplace_back(at->key());
+      if (!at->key().starts_with(kept) && !at->key().starts_with(offset_jump_keys())) dropped.emplace_back(at->key());
   }
   for (const auto& key : dropped) tx.erase(table::meta, key);
   tx.put(table::meta, ancestors_key, lineage_of(tx));
   tx.put(table::meta, "history", to_hex(number_key(id)));
   record_restore(tx, {now, {}});
+}
+
+}  // namespace
+
+bool is_backup(const snapshot& s) {
+  const auto place = read_state_position(s);
+  return place && place->copy_of != 0;
+}
+
+void begin_history(transaction& tx, std::uint64_t id, timestamp now) {
+  replace_history(tx, id, now);
+  forget_partner_lineages(tx);
+  tx.erase(table::meta, gone_back_key);
+}
+
+// An unfinished recovery may have found that the loss begins earlier.
+void begin_recovery(transaction& tx, std::uint64_t id, timestamp now) {
+  replace_history(tx, id, now);
+  put_offset_jump(tx, next_sequence(tx), now);
+  tx.erase(table::meta, gone_back_key);
+  if (read_shard_position(tx).shards == 1) return;
+  pending_recovery pending{next_sequence(tx)};
+  if (const auto earlier = pending_recovery::read(tx))
+    pending.first_lost = earlier->forks.empty() ? earlier->first_lost : std::ranges::min(earlier->forks);
+  tx.put(table::meta, pending_recovery::key, pending.encode());
 }
 
 std::vector<std::uint64_t> read_ancestors(const snapshot& s) {
@@ -66,13 +88,6 @@ history_list::history_list(const store& s) : by_end_{{std::numeric_limits<std::u
   const auto at = now->open(table::meta);
   for (bool there = at->seek(ended_history_prefix); there && at->key().starts_with(ended_history_prefix); there = at->next())
     by_end_.emplace(tail_number(at->key()), at->value());
-}
-
-void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::span<const stored_id> contexts) {
-  for (shard_id from = 0; from < next_sequences.size(); ++from)
-    for (const auto context : contexts)
-      if (const auto next = next_sequences[from]; read_arrivals(tx, from, context).sequence >= next)
-        tx.put(table::meta, arrivals_key(from, context), arrivals_value({next - 1, std::numeric_limits<std::uint32_t>::max()}));
 }
 
 }  // namespace crema::storage

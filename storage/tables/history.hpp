@@ -3,11 +3,9 @@
 
 #include <cstdint>
 #include <map>
-#include <span>
 #include <string>
 #include <vector>
 
-#include <crema/stored_id.hpp>
 #include <crema/time.hpp>
 #include "storage/store.hpp"
 
@@ -20,6 +18,9 @@ bool is_backup(const snapshot& s);
 /// their committed offsets, not at those in their memory. Does nothing to data without a history, which get one at their first start. For
 /// external services this counts as a restore at `now`, which all shards must share; 0 means the next start.
 void begin_history(transaction& tx, std::uint64_t id, timestamp now = {});
+
+/// Likewise for a shard that may have lost records while others have kept theirs. At its next start, it asks them what they know of these.
+void begin_recovery(transaction& tx, std::uint64_t id, timestamp now);
 
 /// The histories from which these data descend, oldest first.
 std::vector<std::uint64_t> read_ancestors(const snapshot& s);
@@ -38,9 +39,5 @@ class history_list {
  private:
   std::map<std::uint64_t, std::string> by_end_;  // the first sequence that is not of it
 };
-
-/// A shard drops a message whose id is not above the last one that arrived from its sender. This lowers that mark to the end of each
-/// sender's journal. `next_sequences`: by shard.
-void rewind_arrivals(transaction& tx, std::span<const std::uint64_t> next_sequences, std::span<const stored_id> contexts);
 
 }  // namespace crema::storage

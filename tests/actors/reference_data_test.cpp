@@ -195,6 +195,7 @@ TEST_CASE("reference data: an answer to a former leader does not count for a new
   all.fail_over(1);
   all.cut_off({1});
   all.run_until_idle();
+  std::erase_if(all.held, [](const auto& b) { return b.context != actors::reference_message::context; });
   const auto late = all.held.at(0);
   REQUIRE(actors::reference_message::decode(late.messages, 2).is_answer);
   all.miss_price(1, 200);
@@ -216,6 +217,20 @@ TEST_CASE("reference data: given a copy of commits that their owner has lost, th
   all.crash();
   all.wait(1s);
   for (shard_id shard = 0; shard < 3; ++shard) CHECK(all.sells_at(shard, 200));
+}
+
+TEST_CASE("reference data: given a shard that has lost a copy which it had confirmed, then it gets the current one") {
+  tills all;
+  const auto before = all.stored_in(1).encode();
+  all.set_price(200);
+  {
+    const auto tx = all[1].disk()->write();
+    tx->put(storage::table::meta, storage::reference_part::key(0), before);
+    tx->commit();
+  }
+  all.fail_over(1);
+  all.wait(1s);
+  CHECK(all.sells_at(1, 200));
 }
 
 TEST_CASE("reference data: rows that cannot be read do not replace the copy") {

@@ -52,7 +52,7 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}},
               "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163");
   check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 0173 ac02");
-  check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}}, "016e 0700000000000000 0161 0173 01 02 016d 016e");
+  check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}, 9}, "016e 0700000000000000 0161 0173 01 02 016d 016e 09");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
   check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, 9, 8, {"n"}, 1, "z"}, "0131 02 03 04 05 06 0700000000000000 09 08 01 016e 01 017a");
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
@@ -61,8 +61,8 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 0173 ac02 72616674");
   check_bytes(shard_metadata{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
               "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 0173 01 03");
-  check_hex(encode(actors::message_batch{1, 2, stored_id{3}, {4, 5}, "m"}), "01 01 02 03 04 05 6d");
-  check_hex(encode(actors::batch_receipt{1, 2, stored_id{3}, {4, 5}, 6}), "02 01 02 03 04 05 06");
+  check_hex(encode(actors::message_batch{1, 2, stored_id{3}, {4, 5}, "m", "s"}), "01 01 02 03 04 05 0173 6d");
+  check_hex(encode(actors::batch_receipt{1, 2, stored_id{3}, {4, 5}, 6, "s"}), "02 01 02 03 04 05 06 0173");
   const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
   check_hex(encode(forwarded_response{300, 9, true, {shed, {}, false}}), "02 ac02 09 03 05 0164 0166 e807");
   const auto pending = encode(forwarded_response{300, 9, false, {{}, {}, false, {0, 3}}});

@@ -63,11 +63,49 @@ struct three_replicas {
     parts.clear();
     leaders_log.reset();
   }
-  void damage_leader() const {
-    const auto file = scratch.root / "1" / storage::data_file_name;
+  void damage_leader() const { damage(1, "precious"); }
+  /// Flips a bit of the text's last byte, wherever the data file has it.
+  void damage(replica_id id, std::string_view text) const {
+    const auto file = scratch.root / std::to_string(id) / storage::data_file_name;
     std::ifstream in(file, std::ios::binary);
-    const auto at = std::string(std::istreambuf_iterator<char>(in), {}).find("precious");
-    testing::faulty_disk::flip_bit(file, at, 0);
+    const std::string bytes(std::istreambuf_iterator<char>(in), {});
+    REQUIRE(bytes.find(text) != std::string::npos);
+    for (auto at = bytes.find(text); at != std::string::npos; at = bytes.find(text, at + 1))
+      testing::faulty_disk::flip_bit(file, at + text.size() - 1, 0);
+  }
+  void commit(const storage::change& c) {
+    std::string changes;
+    storage::append_change(changes, c);
+    leader().propose(changes, [](proposal_result) {});
+    run();
+  }
+  /// The entry `n` has the key "n-key-0" and the value "value-n.". Only the leader flushes each, so replicas pack the index differently.
+  void fill(storage::table where) {
+    for (int n = 100; n < 200; ++n) {
+      commit({where, std::to_string(n) + "-key-0", "value-" + std::to_string(n) + "."});
+      if (n == 100 || n % 7 == 0) leader().state().trim();
+      commit({where, std::to_string(399 - n) + "-key-0", "value-" + std::to_string(399 - n) + "."});
+    }
+    for (auto& [id, r] : all) r.state().trim();
+  }
+  std::map<std::string, std::string> entries(replica_id id, storage::table where) {
+    std::map<std::string, std::string> found;
+    const auto now = all.at(id).state().read();
+    for (const auto at = now->open(where); at->next();) found.emplace(at->key(), at->value());
+    return found;
+  }
+  /// Repairs replica 2 from the leader's copy. `meanwhile` runs after the copy is made.
+  mend_result repair_follower(const std::function<void()>& meanwhile = [] {}) {
+    all.at(2).mark_damaged();
+    all.at(2).tick();
+    const auto index = leader().copy_for_repair(all.at(2).applied()).value();
+    meanwhile();
+    const auto result = all.at(2).mend(leader().offered_state(), index);
+    if (result != mend_result::intact) return result;
+    REQUIRE(all.at(2).repair(all.at(2).mended_state(), index, [] {}));
+    all.erase(2);
+    all.try_emplace(2, parts.at(2)).first->second.advance();
+    return result;
   }
 
   testing::scratch_disk scratch;
@@ -191,21 +229,77 @@ TEST_CASE("damage: a replica is copied after all if its shard cannot commit othe
   CHECK(ticks == 200);
 }
 
-TEST_CASE("damage: a read or a scrub marks the replica, which then repairs no other one") {
+TEST_CASE("damage: a read or a scrub marks the replica") {
   three_replicas t({{1, 2, 3}});
   t.damage_leader();
   storage::scrub_position start;
   SECTION("read") { CHECK_THROWS(t.leader().state().read()->get(storage::table::state, "a")); }
   SECTION("scrub") { t.leader().state().scrub(start, 1U << 20U); }
   CHECK(t.leader().is_damaged());
-  CHECK_FALSE(t.leader().verified_copy(0));
+}
+
+TEST_CASE("damage: a replica whose checksums show no damage may differ from the majority, and repairs no other one") {
+  three_replicas t({{1, 2, 3}});
+  REQUIRE(t.leader().copy_for_repair(0));
+  t.leader().mark_damaged();
+  CHECK_FALSE(t.leader().copy_for_repair(0));
+}
+
+TEST_CASE("damage: two replicas that are damaged in different entries make an intact one") {
+  three_replicas t({{1, 2}});
+  const auto where = GENERATE(storage::table::state, storage::table::index);
+  const auto [of_leader, of_follower] = GENERATE(Catch::Generators::table<std::string, std::string>(
+      {{"value-150.", "value-250."}, {"value-150.", "value-151."}, {"value-100.", "value-299."}, {"value-299.", "value-100."}}));
+  CAPTURE(where, of_leader, of_follower);
+  t.fill(where);
+  const auto expected = t.entries(2, where);
+  t.damage(1, of_leader);
+  t.damage(2, of_follower);
+  REQUIRE(t.repair_follower() == mend_result::intact);
+  CHECK(t.entries(2, where) == expected);
+  CHECK_FALSE(t.all.at(2).is_damaged());
+}
+
+TEST_CASE("damage: a damaged key, or several damaged bytes of an index block, are replaced by the other replica's entries") {
+  three_replicas t({{1, 2}});
+  const auto where = GENERATE(storage::table::state, storage::table::index);
+  t.fill(where);
+  const auto expected = t.entries(2, where);
+  t.damage(1, where == storage::table::state ? "150-key-0" : "value-150.");
+  t.damage(1, "value-151.");
+  t.damage(1, "value-152.");
+  REQUIRE(t.repair_follower() == mend_result::intact);
+  CHECK(t.entries(2, where) == expected);
+}
+
+TEST_CASE("damage: a mended copy has the changes that came after it, and no erased entry returns") {
+  three_replicas t({{1, 2}});
+  t.fill(storage::table::state);
+  auto expected = t.entries(2, storage::table::state);
+  for (const auto* const text : {"value-150.", "value-160."}) t.damage(1, text);
+  const auto change = [&] {
+    t.commit({storage::table::state, "150-key-0", std::nullopt});
+    t.commit({storage::table::state, "160-key-0", expected["160-key-0"] = "changed"});
+    t.commit({storage::table::state, "170-key-0", expected["170-key-0"] = "changed"});
+  };
+  REQUIRE(t.repair_follower(change) == mend_result::intact);
+  expected.erase("150-key-0");
+  CHECK(t.entries(2, storage::table::state) == expected);
+}
+
+TEST_CASE("damage: an entry that both replicas have lost is not dropped") {
+  three_replicas t({{1, 2}});
+  t.fill(storage::table::state);
+  t.damage(1, "value-150.");
+  t.damage(2, GENERATE("value-150.", "150-key-0"));
+  CHECK(t.repair_follower() == mend_result::impossible);
 }
 
 TEST_CASE("damage: the copy for a repair is verified") {
   three_replicas t({{1, 2, 3}});
   t.damage_leader();
   REQUIRE_FALSE(t.leader().is_damaged());
-  CHECK_FALSE(t.leader().verified_copy(0));
+  CHECK(t.leader().copy_for_repair(0));
   CHECK(t.leader().is_damaged());
 }
 
@@ -213,7 +307,7 @@ TEST_CASE("damage: a repair keeps the entries after its copy, also those that ar
   three_replicas t({{1, 2}});
   t.all.at(2).mark_damaged();
   t.all.at(2).tick();
-  const auto index = t.leader().verified_copy(t.all.at(2).applied()).value();
+  const auto index = t.leader().copy_for_repair(t.all.at(2).applied()).value();
   t.put("committed");
   t.run();
   t.put("acknowledged");

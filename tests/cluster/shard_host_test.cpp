@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/member/member.hpp"
 #include "cluster/member/system_environment.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -83,6 +84,7 @@ struct hosted_node {
     p.replica.open_state = [this](const std::filesystem::path& at) {
       return storage::make_faulty_store(storage::open_state_store(at, small_store()), disk);
     };
+    p.replica.mend_copy = replica_dependencies_of(directory, small_store()).mend_copy;
     p.replica.storage.log.segment_bytes = 1U << 16U;
     p.replica.storage.log.kept_bytes = 0;
     p.replica.storage.node_log = std::make_shared<storage::shared_log>(storage::log_directory_of(directory), p.replica.storage.log, seed,

@@ -90,10 +90,10 @@ def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     data = node.data / "data.mdb"
     kept = data.read_bytes()
     data.write_bytes(b"")
-    assert "is empty: its contents are lost; restore a backup" in refused(node)
+    assert "is empty: its contents are lost; 'crema recover' shows" in refused(node)
     assert data.stat().st_size == 0
     data.unlink()
-    assert "is missing from an initialized directory; restore a backup" in refused(node)
+    assert "is missing from an initialized directory; 'crema recover' shows" in refused(node)
     assert not data.exists()
     data.write_bytes(kept[: len(kept) // 2])
     assert "is incomplete (it is shorter than its contents require)" in refused(node)

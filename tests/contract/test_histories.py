@@ -59,8 +59,8 @@ def test_after_a_recovery_readers_begin_anew_and_a_group_misses_no_new_order(tmp
     # As on a survivor whose replica of one shard was behind.
     shutil.rmtree(node.data / "shard-1")
     shutil.move(tmp_path / "behind", node.data / "shard-1")
-    recovered = run("cluster", "recover", "--yes", "--data", node.data)
-    assert recovered.returncode == 0 and "new history" in recovered.stdout, recovered.stderr
+    recovered = run("recover", "--yes", "--data", node.data)
+    assert recovered.returncode == 0, recovered.stderr
     assert run("verify", "--data", node.data).returncode == 0
     node.start()
     for phone in new:

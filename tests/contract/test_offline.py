@@ -44,7 +44,7 @@ def test_verify_of_a_cut_file_names_the_places(cut):
     said = crema("verify", "--data", cut)
     assert said.returncode == 1, said.stderr
     assert re.search(r"^FAULT: Page \d+ of .* is beyond the end of the file, which was truncated\.$", said.stdout, re.MULTILINE), said.stdout
-    assert "nothing else was checked" in said.stdout and "restore" in said.stdout
+    assert "nothing else was checked" in said.stdout and "crema recover" in said.stdout
     assert "clean" not in said.stdout
 
 
@@ -54,7 +54,7 @@ def test_verify_of_a_cut_file_as_json(cut):
     report = json.loads(said.stdout)
     assert report["clean"] is False and report["readable"] is False
     assert report["faultsTotal"] >= len(report["faults"]) >= 1
-    assert report["faults"][0].startswith("Page ") and "restore" in report["advice"]
+    assert report["faults"][0].startswith("Page ") and "crema recover" in report["advice"]
 
 
 def test_verify_of_a_cut_file_that_is_to_be_mended_writes_nothing(cut):
@@ -149,7 +149,7 @@ def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
     assert restored > 0, tried
 
 
-def test_a_damaged_log_is_refused_and_cut_only_when_told_to(tmp_path):
+def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     node = Node(tmp_path)
     node.start()
     orders = [place(node) for _ in range(40)]
@@ -164,18 +164,19 @@ def test_a_damaged_log_is_refused_and_cut_only_when_told_to(tmp_path):
     segment.write_bytes(spoilt)
 
     place_of_it = re.compile(re.escape(f"segment {segment} at offset ") + r"\d+")
-    assert place_of_it.search(refused(node))
-    for arguments in (["verify"], ["verify", "--repair"]):
-        said = crema(*arguments, "--data", node.data)
-        assert said.returncode == 1 and place_of_it.search(said.stderr), said
-    assert re.search(r"A repair keeps everything up to event \d+\.", said.stderr)
-    assert re.search(r"\d+ later commits, which can be read but not applied", said.stderr)
-    assert segment.read_bytes() == spoilt
+    for error in (refused(node), crema("verify", "--data", node.data).stderr):
+        assert place_of_it.search(error) and "'crema recover'" in error, error
+    before = sorted(node.data.rglob("*"))
+    said = crema("recover", "--data", node.data)
+    assert said.returncode == 1 and place_of_it.search(said.stdout) and "--yes" in said.stdout, said
+    assert re.search(r"this directory: up to offset \d+, of 2", said.stdout)
+    assert re.search(r"loses: the damaged commit, and \d+ later ones", said.stdout)
+    assert segment.read_bytes() == spoilt and sorted(node.data.rglob("*")) == before
 
-    said = crema("verify", "--repair", "--yes", "--data", node.data)
-    assert said.returncode == 0 and "clean" in said.stdout, said
-    assert (node.data / "log.lost" / segment.name).read_bytes() == spoilt
-    assert crema("verify", "--repair", "--data", node.data).returncode == 0  # nothing is left to repair
+    said = crema("recover", "--yes", "--data", node.data)
+    assert said.returncode == 0 and str(node.data / "replaced") in said.stdout, said
+    assert (node.data / "replaced" / "log" / segment.name).read_bytes() == spoilt
+    assert "clean" in crema("verify", "--data", node.data).stdout
     node.start()
     kept = node.get("/orders").json()["page"]["totalElements"]
     assert 0 < kept < len(orders)
@@ -198,5 +199,5 @@ def test_a_log_that_lost_all_its_entries_is_not_taken_for_a_new_one(tmp_path):
     node.kill9()
     (node.data / "log" / "0000000000000001.log").unlink()
     assert "0000000000000002.log at offset 0, which has no entry" in refused(node)
-    said = crema("verify", "--repair", "--data", node.data)
-    assert said.returncode == 1 and "A repair keeps no event." in said.stderr, said
+    said = crema("recover", "--data", node.data)
+    assert said.returncode != 0 and "--from" in said.stderr, said

@@ -283,11 +283,14 @@ def test_a_survivor_goes_on_alone_when_the_others_are_lost_for_good(cluster, pho
     for _ in range(5):
         place(survivor, phone)
     assert total(survivor, "orders") == 5  # the read waits for this replica, which a commit does not need
-    cluster.end()
+    survivor.kill9()
     data = ["--data", survivor.data]
-    asked = run("cluster", "recover", *data)
+    needless = run("recover", "--yes", *data)
+    assert needless.returncode == 1 and "needs only an empty directory" in needless.stderr, needless
+    cluster.end()
+    asked = run("recover", *data)
     assert asked.returncode == 1 and "--yes" in asked.stdout
-    assert run("cluster", "recover", "--yes", *data).returncode == 0
+    assert run("recover", "--yes", *data).returncode == 0
     survivor.start()
     assert total(survivor, "orders") == 5
     place(survivor, phone)

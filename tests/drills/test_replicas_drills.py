@@ -101,18 +101,17 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     # One node's directory does not contain all shards.
     nodes[0].stop()
     assert "shard-1: on other nodes" in run("verify", "--data", nodes[0].data).stdout
-    for command in (["restore", nodes[0].data, "--data", tmp_path / "half"], ["cluster", "recover", "--data", nodes[0].data, "--yes"]):
-        refused = run(*command)
-        assert refused.returncode != 0 and "shard-1 has no data" in refused.stderr, refused.stderr
+    refused = run("restore", nodes[0].data, "--data", tmp_path / "half")
+    assert refused.returncode != 0 and "shard-1 has no data" in refused.stderr, refused.stderr
 
-    # Copying the missing shard from another node completes it, as docs/cluster.md describes.
+    # Copying the missing shard from another node completes it.
     nodes[2].stop()
     cluster.end()
     shutil.rmtree(nodes[0].data / "shard-1")
     shutil.copytree(nodes[2].data / "shard-1", nodes[0].data / "shard-1")
-    assert "copy that node's `log` directory into it" in run("cluster", "recover", "--data", nodes[0].data, "--yes").stderr
+    assert "needs a copy of that node's `log`" in run("recover", "--data", nodes[0].data).stdout
     shutil.copytree(nodes[2].data / "log", nodes[0].data / "shard-1" / "log")
-    recovered = run("cluster", "recover", "--data", nodes[0].data, "--yes")
+    recovered = run("recover", "--data", nodes[0].data, "--yes")
     assert recovered.returncode == 0, recovered.stderr
     nodes[0].start()
     assert total(nodes[0], "orders") == len(orders)

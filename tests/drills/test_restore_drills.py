@@ -1,12 +1,14 @@
-"""Clusters that lose disks, and come back from their continuous backup."""
+"""Clusters and microservices whose data are lost, damaged or reverted, and come back."""
 
 import contextlib
+import re
 import shutil
+import uuid
 
 import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
-from crema import await_backup, books_balance, run, wait_until
+from crema import await_backup, books_balance, id_of, order_body, run, wait_until
 from microservices import Microservices
 
 
@@ -40,10 +42,35 @@ def await_totals(node, count, *collections):
     wait_until(lambda: totals() == {count}, 30, f"{count} of each of {collections}")
 
 
-def restore_only(place, what, node):
-    said = run("restore", place, "--only", what, "--data", node.data)
-    assert said.returncode == 0, said.stderr
+def recover(node, *options):
+    said = run("recover", "--data", node.data, *options, "--yes")
+    assert said.returncode == 0, said.stdout + said.stderr
+    verified = run("verify", "--data", node.data)
+    assert verified.returncode == 0, verified.stdout + verified.stderr
     return said.stdout
+
+
+def last_words(node):
+    """Of a node that refuses to serve."""
+    assert node.launch().wait_for_exit(60) != 0
+    return node.tail()
+
+
+def write_off(door):
+    """Returns the aggregates of the open items."""
+    items = wait_until(lambda: answered(lambda: door.get("/actuator/losses")).json()["open"], 30, "open items")
+    done = run("losses", "write-off", "--all", "--reason", "a test", "--url", door.base)
+    assert done.returncode == 0, done.stderr
+    books_balance(door)
+    return {name for item in items for name in item["aggregates"]}
+
+
+def place_again(door, phone="01012345678"):
+    """A recovered shard refuses requests until the others have answered it."""
+    key = {"Idempotency-Key": str(uuid.uuid4())}
+    answer = answered(lambda: door.post("/orders", json=order_body(phone), headers=key))
+    assert answer.status_code == 201, answer.text
+    return id_of(answer.headers["Location"])
 
 
 @contextlib.contextmanager
@@ -89,8 +116,9 @@ def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, p
             lose(drink)
         place_with_key(door)
         await_backups(system)
-        assert "choose among 0 to 5, customercenter, drink," in run("restore", place, "--only", "tea", "--data", drink.data).stderr
-        assert "restored the microservice 'drink'" in restore_only(place, "drink", drink)
+        assert "choose among 0 to 5, customercenter, drink," in run("recover", "--from", place, "--shard", "tea", "--data", drink.data).stderr
+        assert not drink.data.exists()
+        assert "keeps: what the backup has" in recover(drink, "--set", f"backup.url={place}", "--shard", "drink")
         drink.start()
         system.wait_until_whole()
         await_totals(door, 4, "orders", "drinks", "mypages")
@@ -113,13 +141,95 @@ def test_what_a_lost_microservice_had_caused_is_listed_and_leaves_the_views(tmp_
             books_balance(door)
             lose(order)
         await_backups(system)
-        assert f"inconsistent: payment/{lost} at" in restore_only(place, "order", order)
+        recover(order, "--from", place, "--shard", "order")
         order.start()
         system.wait_until_whole()
         await_totals(door, 1, "orders", "mypages")
-        wait_until(lambda: door.get("/actuator/books").json()["status"] == "broken", 30, "a payment without an order")
-        assert place_with_key(door) > lost
+        assert f"payment/{lost}" in write_off(door)
+        assert place_again(door) > lost
         await_totals(door, 3, "payments", "drinks")
+
+
+def test_a_reverted_microservice_does_not_serve_until_it_is_recovered(tmp_path):
+    with running(Microservices(tmp_path / "split")) as system:
+        door, order = system.gateway, system.nodes["order"]
+        first = place_with_key(door)
+        order.stop()
+        shutil.copytree(order.data, tmp_path / "snapshot")
+        order.start()
+        lost = place_again(door)
+        await_totals(door, 2, "payments", "drinks")
+        lose(order)
+        shutil.move(tmp_path / "snapshot", order.data)
+        assert re.search("has gone back in time.*crema recover", last_words(order))
+        assert "the coordination shard\n  is set aside" in recover(order)
+        order.start()
+        assert place_again(door) > lost
+        assert (door.get(f"/orders/{first}").status_code, door.get(f"/orders/{lost}").status_code) == (200, 404)
+        assert f"payment/{lost}" in write_off(door)
+        system.wait_until_whole()
+
+
+def test_a_microservice_with_a_damaged_log_keeps_more_than_an_older_single_backup(tmp_path):
+    with running(Microservices(tmp_path / "split")) as system:
+        door, payment = system.gateway, system.nodes["payment"]
+        place_with_key(door)
+        back_up(door, tmp_path / "single")
+        kept, _, last = (place_with_key(door, phone) for phone in ("01011111111", "01022222222", "01033333333"))
+        await_totals(door, 4, "payments", "drinks")
+        payment.kill9()
+        segment = payment.data / "log" / "0000000000000001.log"
+        segment.write_bytes(segment.read_bytes().replace(b"01022222222", b"01022222223", 1))
+        assert "'crema recover'" in last_words(payment)
+        assert "keeps: what this directory has" in recover(payment, "--from", tmp_path / "single")
+        assert list(payment.data.glob("shard-*/replaced/log/" + segment.name))
+        payment.start()
+        place_again(door)
+        assert door.get(f"/payments/{kept}").status_code == 200
+        assert f"order/{last}" in write_off(door)
+
+        # Then it loses its disk, and only that backup is left.
+        lose(payment)
+        assert "keeps: what the backup has" in recover(payment, "--from", tmp_path / "single", "--shard", "payment")
+        payment.start()
+        place_again(door)
+        assert f"order/{kept}" in write_off(door)
+        await_totals(door, 2, "payments")
+
+
+def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
+    with running(Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 3})) as system:
+        door, survivor = system.gateway, system.nodes["payment"]
+        place_with_key(door)
+        await_totals(survivor, 1, "payments")
+        survivor.kill9()
+        assert "The node payment-2 votes in the microservice 'payment'" in run("recover", "--data", survivor.data, "--yes").stderr
+        for name in ("payment-2", "payment-3"):
+            lose(system.nodes[name])
+        recover(survivor)
+        survivor.start()
+        place_again(door)
+        await_totals(door, 2, "orders", "payments")
+        books_balance(door)
+
+
+def test_an_emptied_microservice_rebuilds_its_views_but_begins_without_its_aggregates_only_when_told_to(tmp_path):
+    with running(Microservices(tmp_path / "split")) as system:
+        door, views, payment = system.gateway, system.nodes["customercenter"], system.nodes["payment"]
+        lost = place_with_key(door)
+        await_totals(door, 1, "mypages")
+        lose(views)
+        views.start()
+        await_totals(door, 1, "mypages")
+        system.wait_until_whole()
+
+        lose(payment)
+        assert "crema recover" in last_words(payment)
+        assert "loses: everything" in recover(payment, "--shard", "payment")
+        payment.start()
+        place_again(door)
+        await_totals(door, 1, "payments")
+        assert f"order/{lost}" in write_off(door)
 
 
 def test_a_lost_shard_returns_while_the_others_sell(tmp_path, place):
@@ -134,11 +244,11 @@ def test_a_lost_shard_returns_while_the_others_sell(tmp_path, place):
         wait_until(lambda: cluster.status(n3), 30, "the empty node")
         n3.stop()
         await_backups(cluster)
-        restore_only(place, 2, n3)
-        assert "has data" in run("restore", place, "--only", 2, "--data", n3.data).stderr
+        recover(n3, "--from", place, "--shard", 2)
+        assert "this directory has, whose history is the later one" in run("recover", "--from", place, "--data", n3.data).stdout
         n3.start()
         cluster.wait_for_members(cluster.nodes)
-        place_with_key(n1, phones[2])
+        place_again(n1, phones[2])
         await_totals(n1, 14, "orders", "drinks", "mypages")
         books_balance(n1)
 

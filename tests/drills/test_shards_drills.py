@@ -155,14 +155,13 @@ def test_data_that_lack_a_shard_are_refused(tmp_path):
         said = run(*command)
         assert said.returncode != 0 and why in said.stderr, said
 
-    refuses("--only needs the continuous backup", "restore", backup, "--only", 1, "--dry-run")
     for directory in (*backup.glob("*/shard-2"), node.data / "shard-2"):
         shutil.rmtree(directory)
     refuses("shard-2 is missing", "verify", "--data", backup)
     refuses("shard-2 is missing", "restore", backup, "--data", tmp_path / "restored")
     assert not list((tmp_path / "restored").glob("shard-*"))
     refuses("shard-2 is missing", "verify", "--data", node.data)
-    refuses("shard-2 is missing", "cluster", "recover", "--data", node.data, "--yes")
+    refuses("has no data of shard 2", "recover", "--data", node.data, "--yes")
     refuses("lacks shard-2", "serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
             "--set", "cluster.tls=false", "--set", "cluster.shards=3")
 

@@ -216,6 +216,9 @@ class facade : public shard_facade {
     resolved_with.push_back(std::move(response));
     done(std::nullopt);
   }
+  void take_settlement_step(const nlohmann::json&, settlement_handler done) override {
+    done(result<nlohmann::json>(nlohmann::json{{"open", nlohmann::json::array()}, {"complete", true}}));
+  }
   void forget(const std::vector<std::string>&, bool, erasure_handler done) override {
     done(result<nlohmann::json>(nlohmann::json::object()));
   }

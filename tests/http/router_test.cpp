@@ -712,6 +712,23 @@ TEST_CASE("router: a call is resolved with a response, or as unknown only where 
   CHECK(s.run(method::post, "/actuator/calls/resume?service=cup", "{}").status == 400);
 }
 
+TEST_CASE("router: a settlement names one item or all, and a write-off has a reason") {
+  setup s;
+  const auto settle = [&](const std::string& how, const char* body) { return s.run(method::post, "/actuator/losses/" + how, body); };
+  const std::tuple<const char*, const char*, const char*> refused[] = {
+      {"write-off", R"({"all": true})", "reason"},
+      {"write-off", R"({"reason": "lost"})", "id"},
+      {"write-off", R"({"id": "", "reason": "lost"})", "id"},
+      {"write-off", R"({"all": false, "reason": "lost"})", "all"},
+      {"write-off", R"({"all": true, "id": "cup/1", "reason": "lost"})", "id"},
+      {"write-off", R"({"step": "close"})", "step"},
+      {"write-off?shard=0", R"({"all": true, "reason": "lost"})", "shard"},
+      {"resolve", R"({"all": true})", "all"}};
+  for (const auto& [how, body, field] : refused) CHECK(json::parse(settle(how, body).body)["field"] == field);
+  CHECK(settle("resolve", R"({"id": "cup/1"})").status == 404);
+  CHECK(settle("write-off", R"({"all": true, "reason": "lost"})").status == 200);
+}
+
 TEST_CASE("router: the filter of a change is read strictly, so that a mistake never selects more") {
   setup s;
   for (const std::string query : {"contxt=cup", "context=", "context=mug", "error=a&error=b", "dryRun=1", "id=7,", "id=7-0", "kind=x",

@@ -30,6 +30,17 @@ enum class store_fault : std::uint8_t { none, slow, refuses, loses_answers, cuts
 struct bucket {
   std::map<std::string, std::pair<std::string, std::uint64_t>> objects;  // with the number of its write
   std::uint64_t writes = 0;
+  std::optional<std::uint64_t> stalled_at;  // a write: listings end with it, and no other is accepted
+  std::uint64_t stalled_listings = 0;       // of all of the first shard
+  std::vector<std::string> wrongly_removed;
+
+  // What a restore of that object's shard would read now.
+  std::optional<storage::restore_chain> best_chain(const std::string& key) const {
+    std::vector<std::string> keys;
+    for (const auto& object : objects) keys.push_back(object.first);
+    return storage::backup_catalog(keys, shard_folder_of(key)).best_chain();
+  }
+  static std::string shard_folder_of(const std::string& key) { return key.substr(0, key.find('/', key.find('/') + 1) + 1); }
 };
 
 // A process's access to the bucket. `wait` returns false once the process is killed.
@@ -40,6 +51,7 @@ class faulty_bucket final : public storage::object_store {
 
   void put(const std::string& key, std::string bytes) override {
     travel();
+    if (bucket_.stalled_at) throw storage::store_refusal("the store is full");
     bucket_.objects[key] = {std::move(bytes), ++bucket_.writes};
     if (strikes(store_fault::loses_answers)) throw std::runtime_error("no answer");
     travel();
@@ -52,7 +64,9 @@ class faulty_bucket final : public storage::object_store {
   }
   std::vector<std::string> list(const std::string& folder, const std::string& after) override {
     travel();
-    const auto listed_writes = bucket_.writes - (strikes(store_fault::lists_late) ? std::min<std::uint64_t>(bucket_.writes, 5) : 0);
+    const auto listed_writes =
+        bucket_.stalled_at.value_or(bucket_.writes - (strikes(store_fault::lists_late) ? std::min<std::uint64_t>(bucket_.writes, 5) : 0));
+    if (bucket_.stalled_at && folder.ends_with("shard-0/") && after.empty()) ++bucket_.stalled_listings;
     std::vector<std::string> keys;
     for (const auto& [key, object] : bucket_.objects)
       if (key.starts_with(folder) && key > after && object.second <= listed_writes) keys.push_back(key);
@@ -62,6 +76,9 @@ class faulty_bucket final : public storage::object_store {
   }
   void remove(const std::string& key) override {
     travel();
+    if (const auto needed = key.find(storage::bases_folder) == std::string::npos ? std::nullopt : bucket_.best_chain(key))
+      for (const auto& part : needed->part_keys)
+        if (key.ends_with(part.second)) bucket_.wrongly_removed.push_back(key);
     bucket_.objects.erase(key);
   }
 
@@ -111,6 +128,7 @@ class backup_check {
     }
     is_open_ = false;
     fault_ = store_fault::none;
+    if (random_.one_in(2)) replace_leader_after_a_base_backup();
     skipped_ms_ += std::chrono::milliseconds(1h).count();  // ends each back-off
     await("rest", [&] { return !cluster_.has_work() && cluster_.why_not_converged().empty(); });
     await("a complete backup", [this, now_ms = clock_ms()] { return reported_ms_ > now_ms; });
@@ -219,6 +237,23 @@ class backup_check {
     }
   }
 
+  // The next leader's listings show that base backup, but not the batch that names it.
+  void replace_leader_after_a_base_backup() {
+    const auto first_shard = bucket::shard_folder_of(bucket_.objects.begin()->first);
+    skipped_ms_ += std::chrono::milliseconds(1h).count();
+    await("another base backup", [&, since_ms = static_cast<std::uint64_t>(clock_ms())] {
+      const auto chain = bucket_.best_chain(first_shard);
+      return chain && chain->base.at_ms >= since_ms;
+    });
+    bucket_.stalled_at = bucket_.objects.at(first_shard + bucket_.best_chain(first_shard)->part_keys.rbegin()->second).second;
+    for (auto& m : cluster_.machines())
+      if (m.is_up()) cluster_.kill(m);
+    skipped_ms_ += std::chrono::milliseconds(1h).count();
+    await("an expiry by the next leader", [&] { return bucket_.stalled_listings > 0; });
+    live(20 * moment);
+    bucket_.stalled_at.reset();
+  }
+
   static std::string phone_of(std::size_t customer) { return "010" + std::to_string(70'000'000 + customer); }
 
   void place_order(machine& m) {
@@ -294,6 +329,7 @@ class backup_check {
 
   void check_restore() {
     ++out_.restores;
+    for (const auto& key : std::exchange(bucket_.wrongly_removed, {})) out_.found.add("removed, while a restore needs it: ", key);
     const tests::temporary_directory work(testing::scratch_root());
     const auto healthy = store_fault::none;
     faulty_bucket objects(bucket_, healthy, 0, [](auto) { return true; });

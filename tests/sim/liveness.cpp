@@ -8,6 +8,8 @@
 
 #include "config/text_formats.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/marker_file.hpp"
+#include "storage/node_store.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
 #include "tests/sim/workloads.hpp"
 
@@ -213,6 +215,63 @@ class liveness_check {
     await_rebuild_of(damaged);
     endure();
     fail_on_damage(*cluster_.leader(0));
+    damage_each_replica_elsewhere();
+    damage_all_replicas_alike();
+  }
+  void damage_each_replica_elsewhere() {
+    std::map<std::size_t, std::string> products;
+    for (const auto voter : voters_[0]) order_product(products[voter] = static_cast<char>('p' + voter) + std::string("-special"));
+    tell("each replica has another damaged order");
+    restart_first_shard([&](machine& m) { flip_bits_in(first_replica_of(m) / storage::data_file_name, products.at(m.index)); });
+    await("intact replicas", [&] {
+      return std::ranges::all_of(voters_[0], [&](auto voter) {
+        return machines_[voter].is_up() && storage::find_damage(machines_[voter].member->host(0).state(), {}).empty();
+      });
+    });
+    come_to_rest();
+    for (const auto voter : voters_[0]) std::filesystem::remove_all(first_replica_of(machines_[voter]) / "differing");
+    endure();
+  }
+  void damage_all_replicas_alike() {
+    order_product("lost-special");
+    tell("all replicas have the same damaged order");
+    restart_first_shard([&](machine& m) { flip_bits_in(first_replica_of(m) / storage::data_file_name, "lost-special"); });
+    live(20s);
+    auto& behind = machines_[voters_[0].front()];
+    for (const auto* const text : {"which has the same damage", "crema recover"}) expect_report(text);
+    for (const auto voter : voters_[0]) expect_report(name_of_node(voter) + " is unfit");
+    expect_report(behind.name + " is unfit: a replica is behind");
+    out_.found.expect(!behind.member->facade().ready(), behind.name, " is ready");
+    await("a leader", [&] { return cluster_.leader(0) != nullptr; });
+    const auto offered = first_replica_of(*cluster_.leader(0)) / "offered";
+    std::filesystem::remove_all(offered);
+    for (const auto voter : voters_[0])
+      if (auto& m = machines_[voter]; m.member->facade().ready()) read_order(m, 0);
+    live(12s);
+    out_.found.expect(!std::filesystem::exists(offered), "the leader goes on copying");
+    restart_first_shard([&](machine& m) {
+      flip_bits_in(first_replica_of(m) / storage::data_file_name, "most-special");  // undoes the damage
+      storage::damaged_marker.remove(first_replica_of(m));
+    });
+  }
+  void order_product(const std::string& product) {
+    end_requests();
+    const auto x = send_order(some_machine(), customers_.at(0).phone, product);
+    await("the order", [&] { return x->answer.has_value(); });
+    come_to_rest();
+  }
+  // The first voter misses entries, and then needs a snapshot.
+  void restart_first_shard(const std::function<void(machine&)>& while_stopped) {
+    for (const auto voter : voters_[0]) {
+      stop(machines_[voter]);
+      if (voter == voters_[0].front()) live(10s);
+    }
+    for (const auto voter : voters_[0]) {
+      while_stopped(machines_[voter]);
+      machines_[voter].starts_at = 0;
+    }
+    out_of_service_.clear();
+    await("their start", [&] { return std::ranges::all_of(machines_, &machine::is_up); });
   }
   void fail_on_damage(machine& m) {
     tell("the actors of " + m.name + " fail on damage");
@@ -476,8 +535,8 @@ class liveness_check {
     }
     demand_ = demand::any_answer;
   }
-  static exchange_ptr send_order(machine& facade, const std::string& phone) {
-    const auto body = R"({"productName":"coffee","qty":1,"amt":10,"phoneNumber":")" + phone + "\"}";
+  static exchange_ptr send_order(machine& facade, const std::string& phone, const std::string& product = "coffee") {
+    const auto body = R"({"productName":")" + product + R"(","qty":1,"amt":10,"phoneNumber":")" + phone + "\"}";
     return facade.http->send("POST /orders HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: " +
                              std::to_string(body.size()) + "\r\n\r\n" + body);
   }
@@ -497,6 +556,9 @@ class liveness_check {
     if (is_required || random_.one_in(3)) place_order(facade, shard, is_required);
     if (!is_required) return;
     out_.found.expect(facade.member->facade().ready(), name_of_node(facade.index), " is not ready, though it can serve shard ", shard);
+    read_order(facade, shard);
+  }
+  void read_order(machine& facade, shard_id shard) {
     ++open_reads_;
     facade.member->facade().fetch(orders_collection_, customers_.at(shard).order, [this, where = place(facade, shard)](const auto& row) {
       --open_reads_;

@@ -6,6 +6,7 @@
 //   `recovery_max`, and the node is ready.
 // - Leadership stabilizes. A lost leader is replaced once.
 // - An unfit node keeps running, leads nothing, is not ready, and is named in the status. If no node is fit, requests still succeed.
+// - Replicas with different damage repair each other. If all have the same damage, the status says so, and the copying ends.
 // - Planned changes fail no request and do not change readiness.
 // - The status reports a shard without a majority and a cut connection, and raises no false alarm.
 // - Afterwards replicas and leaders return to their assigned nodes.

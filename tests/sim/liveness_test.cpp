@@ -34,7 +34,7 @@ TEST_CASE("liveness: many connections are cut") { check_trouble(21, "is cut"); }
 TEST_CASE("liveness: a disk hangs") { check_trouble(11, "hung-disk"); }
 TEST_CASE("liveness: a disk is slow") { check_trouble(12, "350"); }
 TEST_CASE("liveness: a sync outlasts an election") { check_trouble(13, "1500"); }
-TEST_CASE("liveness: a replica is damaged while a node is replaced") { check_trouble(14, "damaged"); }
+TEST_CASE("liveness: one replica is damaged while a node is replaced, and then all are") { check_trouble(14, "the same damaged order"); }
 TEST_CASE("liveness: a clock is wrong") { check_trouble(36, "30 days"); }
 TEST_CASE("liveness: a certificate expires") { check_trouble(16, "expired-certificate"); }
 TEST_CASE("liveness: a second node has the same name") { check_trouble(17, "a second"); }

@@ -6,11 +6,13 @@
 #include <vector>
 
 #include "core/declaration/microservices.hpp"
+#include "core/queries/settlement.hpp"
 #include "testkit/sim/asked.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/simulation.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
+#include "tests/sim/reverted_disk.hpp"
 
 namespace crema::sim {
 
@@ -33,15 +35,54 @@ class outage_run {
     come_to_rest("at the start");
     for (const auto& operation : workload_.opening) ask(operation);
     for (shard_id victim = 0; victim < system_.microservices.size() && found_.none(); ++victim) {
-      for (int i = 0; i < commands; ++i) ask(workload_.next(random_, known_));
-      for (int i = 0; i < commands; ++i) send(workload_.next(random_, known_));
-      pass_ms(static_cast<std::int64_t>(random_.below(10)));
+      keep_busy();
       site_->kill_microservice(victim);
       pass_ms(noticed_within_ms);
       check_while_dead(victim);
       site_->heal();
       come_to_rest("after the return of '" + microservice_name(system_, victim) + "'");
     }
+    if (found_.none()) verify_shards(site_->acting(), found_);
+  }
+
+  void go_back_in_time() {
+    const auto victim = static_cast<shard_id>(random_.below(system_.microservices.size()));
+    microservice_disks disks(*site_->cluster(), system_, victim);
+    come_to_rest("at the start");
+    for (const auto& operation : workload_.opening) ask(operation);
+    keep_busy();
+    for (auto* const m : disks.machines()) {
+      m->starts_at = simulated_cluster::never;
+      simulated_cluster::stop(*m);
+    }
+    pass_until([&] { return std::ranges::none_of(disks.machines(), &simulated_cluster::machine::is_up); });
+    disks.take_snapshots();
+    site_->heal();
+    come_to_rest("after the snapshot");
+    keep_busy();
+    site_->kill_microservice(victim);
+    const auto numbers_before = known_.made;
+
+    const bool is_emptied = random_.one_in(3);
+    is_emptied ? disks.erase() : disks.revert();
+    const bool has_only_views =
+        std::ranges::none_of(system_.microservices[victim], [&](auto c) { return system_.contexts[c].state != nullptr; });
+    if (!is_emptied || !has_only_views) {
+      await_refusal(victim, disks);
+      is_emptied ? disks.accept_total_loss() : disks.recover();
+    }
+    site_->heal();
+    come_to_rest("after the recovery", false);
+    if (!found_.none()) return;
+    known_.made.clear();
+    for (int i = 0; i < 2 * commands; ++i) ask(workload_.next(random_, known_));
+    for (const auto& c : system_.contexts)
+      if (c.resource && !c.key_of && numbers_before.contains(c.resource->collection))
+        for (const auto number : known_.made[c.resource->collection])
+          found_.expect(std::ranges::count(numbers_before.at(c.resource->collection), number) == 0, c.name, "/", number, " is made twice");
+    come_to_rest("after more requests", false);
+    if (found_.none()) write_off_all();
+    come_to_rest("after the settlement");
     if (found_.none()) verify_shards(site_->acting(), found_);
   }
 
@@ -53,10 +94,51 @@ class outage_run {
     for (const auto end_ms = site_->now_ms() + ms; site_->now_ms() < end_ms;) site_->take_step(std::chrono::milliseconds(1));
   }
 
+  bool pass_until(const std::function<bool()>& holds) {
+    for (const auto end_ms = site_->now_ms() + patience_ms; !holds() && site_->now_ms() < end_ms;) pass_ms(1);
+    return holds();
+  }
+
+  // Some requests are in flight afterwards.
+  void keep_busy() {
+    for (int i = 0; i < commands; ++i) ask(workload_.next(random_, known_));
+    for (int i = 0; i < commands; ++i) send(workload_.next(random_, known_));
+    pass_ms(static_cast<std::int64_t>(random_.below(10)));
+  }
+
+  // If all nodes start anew, only what they have stored can tell. Each has greeted the others since the snapshot.
+  void await_refusal(shard_id victim, microservice_disks& disks) {
+    if (random_.one_in(2))
+      for (auto& m : site_->cluster()->machines()) site_->cluster()->kill(m);
+    site_->heal();
+    const auto refuses = [](const auto* m) { return m->failure.find("crema recover") != std::string::npos; };
+    found_.expect(pass_until([&] { return std::ranges::any_of(disks.machines(), refuses); }), "'", microservice_name(system_, victim),
+                  "' serves without its data");
+    site_->kill_microservice(victim);
+  }
+
+  void write_off_all() {
+    const auto in_all_shards = [this](const nlohmann::json& step, const settlement_handler& done) {
+      const auto answers = std::make_shared<std::vector<result<nlohmann::json>>>();
+      const auto shards = site_->acting();
+      for (auto* const s : shards) s->node().take_settlement_step(step, [answers](const auto& a) { answers->push_back(a); });
+      if (!pass_until([&] { return answers->size() == shards.size(); })) return found_.add("a settlement does not end");
+      auto all = nlohmann::json::array();
+      for (const auto& a : *answers) {
+        if (!a) return done(a);
+        all.push_back(*a);
+      }
+      done(result<nlohmann::json>(all));
+    };
+    settle_open_items({{}, true, "lost"}, in_all_shards, [this](const result<nlohmann::json>& outcome) {
+      if (!outcome) found_.add("the open items cannot be written off: ", outcome.why().detail);
+    });
+  }
+
   void wait_for_rest() {
     for (const auto end_ms = site_->now_ms() + patience_ms; !is_at_rest() && site_->now_ms() < end_ms;) pass_ms(10);
   }
-  void come_to_rest(const std::string& when) {
+  void come_to_rest(const std::string& when, bool must_balance = true) {
     wait_for_rest();
     if (site_->why_not_converged().ends_with(timers_wait)) {  // a rule's timer may be due in minutes
       site_->pass_time(std::max(*until_next_timer(site_->acting()), std::chrono::milliseconds(0)));
@@ -64,10 +146,13 @@ class outage_run {
     }
     if (!is_at_rest()) return found_.add(when, ", the system does not become idle: ", site_->why_not_converged());
     for (auto* const shard : site_->acting())
-      if (const auto books = shard->node().inspect("books"); !system_.books.empty() && books["status"] != "balanced")
+      if (const auto books = shard->node().inspect("books"); must_balance && !system_.books.empty() && books["status"] != "balanced")
         found_.add(when, ", the books do not balance: ", books.dump());
   }
-  bool is_at_rest() { return site_->why_not_converged().empty(); }
+  bool is_at_rest() {
+    const auto serves = [](testing::virtual_node* n) { return n->node().is_confirmed(); };
+    return site_->why_not_converged().empty() && std::ranges::all_of(site_->acting(), serves);
+  }
 
   exchange_ptr send(const client_operation& operation) {
     asked a;
@@ -135,6 +220,12 @@ class outage_run {
 violations run_outage(const workload& s, std::uint64_t seed) {
   violations found;
   outage_run(s, seed, found).go();
+  return found;
+}
+
+violations run_reverted_disk(const workload& s, std::uint64_t seed) {
+  violations found;
+  outage_run(s, seed, found).go_back_in_time();
   return found;
 }
 

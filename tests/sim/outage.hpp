@@ -15,4 +15,8 @@ namespace crema::sim {
 /// Kills each microservice in turn, in the middle of requests. After each return, the books must balance.
 violations run_outage(const workload& s, std::uint64_t seed);
 
+/// The disks of one microservice are reverted to snapshots, or emptied, in the middle of requests. If a partner knows more of it, it must
+/// not serve before it is recovered. Afterwards no number is used again, and the books balance once the open items are written off.
+violations run_reverted_disk(const workload& s, std::uint64_t seed);
+
 }  // namespace crema::sim

@@ -185,7 +185,8 @@ class unreplicated_shards final : public shard_site {
 
   void take_step() override {
     auto& m = machines_[random_.below(shards_)];
-    if (is_troubled_ && random_.one_in(600)) crash(m);
+    if (!m.node->failed_with.empty() && !std::exchange(m.has_failed, true)) out_.found.add("a shard stops: ", m.node->failed_with);
+    if (is_troubled_ && random_.one_in(600) && !m.has_failed) crash(m);
     if (broken_ == shards_canary::abort_on_timeout) abort_old_chains(m.node->shared());
     if ((!random_.one_in(10) && run_random_actor(*m.node, random_)) || commit(m)) return;
     ++now_;
@@ -223,11 +224,13 @@ class unreplicated_shards final : public shard_site {
     std::unique_ptr<testing::virtual_node> node;
     std::vector<actors::message_batch> asks;  // some come once more after a crash
     std::uint64_t incarnation = 0;            // of its ask server, as it was last heard; only for a canary
+    bool has_failed = false;
   };
 
   // The canary loses a commit that has nothing but intents, after their replies have left.
   bool commit(machine& m) {
-    if (broken_ != shards_canary::reply_before_commit || !is_troubled_ || !random_.one_in(10)) return m.node->commit();
+    if (broken_ != shards_canary::reply_before_commit || !is_troubled_ || !m.node->failed_with.empty() || !random_.one_in(10))
+      return m.node->commit();
     const auto durable = m.node->shared().journal.durable();
     auto before = copy_of(*m.disk);
     if (!m.node->commit()) return false;

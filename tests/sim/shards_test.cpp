@@ -65,7 +65,7 @@ TEST_CASE("shards: a node that forgets received messages is detected") {
 }
 
 TEST_CASE("shards: messages that are sent before their record is durable are detected") {
-  CHECK(is_found(shards_canary::send_before_durable, 1, " times, which was "));
+  CHECK(is_found(shards_canary::send_before_durable, 1, "has gone back in time"));
   CHECK(is_found(shards_canary::send_before_durable, 3, "was answered, and is gone"));
 }
 

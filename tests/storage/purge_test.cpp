@@ -80,7 +80,7 @@ TEST_CASE("purge: an overwritten value leaves the log and the data file, and an 
 TEST_CASE("purge: data that were set aside are deleted, unless they had this purge already") {
   crema::testing::scratch_disk d;
   const auto s = open_store(d.root / "data");
-  const auto aside = d.root / "data" / "log.lost";
+  const auto aside = d.root / "data" / "replaced";
   const auto had = GENERATE(0U, 1U);
   make_private_directories(aside);
   if (had > 0) purged_marker.write(aside, had);

@@ -6,6 +6,7 @@ from playwright.sync_api import expect
 from chromium import PHONE
 from cluster import an_order_in_each_shard, leader_of_three_shards
 from crema import drink_of, place, total, wait_until
+from losses import lost_payments, open_items
 from pending_order import SETTINGS as PATIENT
 from pending_order import pending_order
 
@@ -94,6 +95,26 @@ def test_dead_letters_of_several_shards_are_sent_again(tmp_path, visit):
         page.get_by_role("button", name=f"Confirm ({count})").click()
         expect(page.get_by_text("Nothing is stuck")).to_be_visible()
         wait_until(lambda: total(node, "drinks") == count, what="all drinks")
+
+
+def test_open_items_are_written_off_with_a_reason(tmp_path, visit, check_accessibility):
+    with lost_payments(tmp_path, 3) as (system, ids):
+        page = visit(system.gateway, "console/stuck")
+        first = page.get_by_role("row").filter(has_text=ids[0])
+        first.get_by_role("button", name="Resolve").click()
+        expect(page.get_by_text("does not balance")).to_be_visible()
+        first.get_by_role("button", name="Write off…").click()
+        check_accessibility(page)
+        page.get_by_label("Reason").fill("Paid in cash")
+        page.get_by_role("button", name=f"Write off {ids[0]}").click()
+        expect(page.get_by_role("heading", name="Open items 2")).to_be_visible()
+        assert set(open_items(system.gateway)) == set(ids[1:])
+        page.get_by_role("button", name="Write off all…").click()
+        page.get_by_label("Reason").fill("A lost disk")
+        page.get_by_role("button", name="Confirm (2)").click()
+        expect(page.get_by_text("Nothing is stuck")).to_be_visible()
+        page.get_by_text("Settled items").click()
+        expect(first).to_contain_text("written offPaid in cash")
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

@@ -90,6 +90,7 @@ nav:
           - /docs/operate/*.md
       - Handle incidents:
           - docs/stuck.md
+          - docs/operate/recover.md
           - docs/operate/crashes.md
           - docs/drills.md
           - Node errors:

@@ -47,6 +47,7 @@ export type Info = Schemas["info"];
 export type Fault = Schemas["fault"];
 export type DeadLetter = Schemas["deadLetter"];
 export type BacklogOutcome = Schemas["backlogOutcome"];
+export type Losses = Schemas["losses"];
 export type Outbox = Schemas["outbox"];
 export type Holds = Schemas["holds"];
 export type Calls = Schemas["calls"];

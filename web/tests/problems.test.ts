@@ -30,6 +30,11 @@ test("a node that is well has no problems", () =>
     [],
   ));
 
+test("open items in any shard lead to their list", () =>
+  assert.deepEqual(pagesOf(problemsOf({ health: health({ "losses of shard 4": { status: "DEGRADED" } }) })), [
+    "stuck",
+  ]));
+
 test("each problem leads to the page that mends it, the worst first", () => {
   const broken = { name: "payments", says: "Each valid order has a payment.", status: "broken" } as Book;
   const found = problemsOf({

@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import (backup, cluster, count, embedded, growth, isolation, kafka, microservices, post, ready, reconcile, restore, rival,
-                        scale, transactions)
+from suite.rows import (backup, cluster, count, embedded, growth, isolation, kafka, microservices, post, ready, reconcile, recover,
+                        restore, rival, scale, transactions)
 
 ROWS = {
     "post": post.measure,
@@ -17,6 +17,7 @@ ROWS = {
     "transactions": transactions.measure,
     "backup": backup.measure,
     "restore": restore.measure,
+    "recover": recover.measure,
     "kafka": kafka.measure,
     "reconcile": reconcile.measure,
     "count": count.measure,

@@ -14,6 +14,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from crema import REPOSITORY, nothing_under_way, order_body, run, wait_until
 from erasure import SMALL_FILES, answers_with, files_with
 from kafka_clients import address_of, listening
+from lost_changes import losing_changes
 from people import People
 from samples import Sample
 from topics import Wire, array, event_lines, group_of, order, partitions, short, sized, take, text
@@ -95,6 +96,22 @@ def test_a_group_goes_on_by_http_where_kafkas_client_has_stopped(make_node, make
     wait_until(lambda: group_of(node)["state"] == "Empty")
     order(node, 1)
     assert node.get("/events?group=billing&context=order").json()["id"] == 6
+
+
+def test_a_member_that_keeps_running_misses_no_event_after_a_recovery(make_node, make_consumer):
+    node = make_node({**listening(), "kafka.aliases": "orders=cafeteria.order/1"})
+    order(node, 2)
+    consumer = make_consumer(node, auto_offset_reset="error")
+    with losing_changes(node):
+        order(node, 3)
+        consumer.assign(partitions("orders", count=1))
+        take(consumer, 5)
+        consumer.pause(consumer.assignment())
+    order(node.start(), 4)
+    consumer.resume(consumer.assignment())
+    assert [int(m.key()) for m in take(consumer, 4)] == [3, 4, 5, 6]
+    order(node, 1)
+    assert int(take(consumer, 1)[0].key()) == 7
 
 
 def test_writing_is_refused_with_a_sentence(make_node):

@@ -12,6 +12,8 @@ import pytest
 from cluster import Cluster, answered, leader_of_three_shards, place_with_key
 from crema import all_events, all_rows, is_privileged, nothing_under_way, place, run, set_status, total, wait_until, wait_until_equal
 from erasure import files_with, forget
+from lost_changes import losing_changes
+from microservices import Microservices
 from samples import SETTINGS, SYSTEMS, Sample
 
 
@@ -183,6 +185,30 @@ def test_data_that_went_back_get_a_new_copy(make_node, database):
     place(node)
     wait_until(lambda: database.ask("SELECT count(*) AS n FROM cafeteria.mypages") == [{"n": 2}], 30, "the orders that there are")
     has_all_once(node, database)
+
+
+def test_the_copy_loses_what_a_recovered_microservice_has_lost(tmp_path, database, request):
+    services = Microservices(tmp_path, settings={"postgresql.url": database.url}, groups=[["payment", "drink", "sale"]])
+    request.addfinalizer(services.end)
+    gateway, order = services.start().gateway, services.nodes["order"]
+
+    def await_orders(numbers):
+        for rows in ("SELECT order_id AS id FROM cafeteria.mypages", "SELECT id FROM cafeteria.events WHERE type = 'Ordered'"):
+            wait_until_equal(lambda: sorted(row["id"] for row in database.ask(rows)), lambda: numbers, rows, 60)
+
+    def payments_schema():
+        return database.ask("SELECT schema FROM cafeteria.copies WHERE shard = (SELECT min(event_offset % shards) FROM cafeteria.events WHERE context = 'payment')")
+
+    kept = place_with_key(gateway)
+    published(database)
+    with losing_changes(order):
+        services.wait_until_whole()
+        await_orders([kept, *(place_with_key(gateway) for _ in range(3))])
+        untouched = payments_schema()
+    order.start()
+    services.wait_until_whole()
+    await_orders([kept, place_with_key(gateway)])
+    assert payments_schema() == untouched != []
 
 
 def test_schemas_of_others_stay(make_node, database):

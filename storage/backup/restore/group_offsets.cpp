@@ -5,6 +5,7 @@
 #include <map>
 
 #include "storage/layout/layout.hpp"
+#include "storage/tables/offset_jumps.hpp"
 
 namespace crema::storage {
 
@@ -53,11 +54,16 @@ void group_offsets::add_group(const std::string& group, const feed::offset_map& 
   }
 }
 
+void group_offsets::add_shard(const snapshot& old) { jumps_.push_back(read_offset_jumps(old)); }
+
 void group_offsets::take_old(const journal_record& r, shard_id in) {
+  std::uint64_t jumped_to = 0;
+  for (const auto& jump : jumps_.at(in))
+    if (jump.sequence <= r.sequence) jumped_to = jump.offset;
   for (auto& one : readers_) {
     if (!one.reads(r)) continue;
     const auto p = one.partition_of(r, {in, shards_.before});
-    const auto first = one.passed[p], end = one.passed[p] += r.events.size();
+    const auto first = std::max(one.passed[p], jumped_to), end = one.passed[p] = first + r.events.size();
     if (const auto read = std::clamp<std::uint64_t>(one.committed[p] ? one.committed[p]->offset : 0, first, end) - first; read > 0)
       one.read_in_record[{r.subject.context, r.subject.id, r.version}] = read;
   }

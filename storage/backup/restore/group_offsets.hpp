@@ -24,6 +24,8 @@ class group_offsets {
   /// `first_shard`: of the data that are restored.
   group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards);
 
+  /// Each shard of those data, in order, before any record.
+  void add_shard(const snapshot& old);
   /// Each record that is kept, in order: as it was stored, and then, before the next one, as it is stored now.
   void take_old(const journal_record& r, shard_id in);
   void take_new(const journal_record& r, shard_id in);
@@ -43,7 +45,7 @@ class group_offsets {
     std::optional<std::uint16_t> context = {};  // nothing: all
     std::uint32_t parts = feed::default_parts;
     std::vector<std::optional<feed::committed_offset>> committed = {};  // by old partition …
-    std::vector<std::uint64_t> passed = {};                             // … and its events so far
+    std::vector<std::uint64_t> passed = {};                             // … and the offset of its next event
     std::vector<new_partition> now = {};
     // The events read of each record that is between take_old() and take_new(), by context, number and version.
     std::map<std::tuple<std::uint16_t, std::uint64_t, std::uint64_t>, std::uint64_t> read_in_record = {};
@@ -59,6 +61,7 @@ class group_offsets {
   bool keeps_metadata(const reader& r, std::size_t partition) const;
 
   const shard_change shards_;
+  std::vector<std::vector<feed::offset_jump>> jumps_;  // by old shard
   std::vector<reader> readers_;
   std::vector<std::string> unknown_topics_;  // as not_kept() says it
 };

@@ -165,6 +165,10 @@ class joined_shards {
       while (!sent.empty() && sent.front().before <= r.messages.back().first_id) sent.pop_front();
       for (const auto& m : r.messages) r.causes.push_back({*r.arrived_from, m.first_id.sequence});
     }
+    if (const auto to = r.consumed.empty() || r.messages.empty() ? std::nullopt : destination_shard(r.consumed.front().where)) {
+      auto& sent = in_transit_[{from, *to, r.subject.context}];  // a recovery has given its last ones new ids
+      while (!sent.empty() && sent.back().before >= r.consumed.front().id) sent.pop_back();
+    }
     std::erase_if(r.consumed, [&](const outbox_ref& c) {
       return c.is_open_record() ? !intents_.contains({from, c.id.sequence}) : destination_shard(c.where).has_value();
     });

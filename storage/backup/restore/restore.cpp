@@ -30,6 +30,7 @@
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
+#include "storage/tables/open_items.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "storage/tables/restore_marks.hpp"
 #include "storage/tables/stored_schema.hpp"
@@ -276,7 +277,10 @@ class conversion {
     const auto last = from.back()->read();  // the first may be the coordination shard, which has no schema
     change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*last, system) || has_split_changed(*last, system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
-    for (const auto* const s : from) histories_.emplace_back(*s);
+    for (const auto* const s : from) {
+      histories_.emplace_back(*s);
+      groups_->add_shard(*s->read());
+    }
   }
 
   /// Once. `doing` is what the progress of the last pass is called.
@@ -327,7 +331,7 @@ class conversion {
   }
 
   /// Call after run() or check(). Writes the data that the records do not imply: where old numbers live, that none is allocated twice,
-  /// which contexts are stopped, the offsets of consumer groups, the progress of schedules, and that this is a restore.
+  /// which contexts are stopped, the offsets of consumer groups, the progress of schedules, losses, and that this is a restore.
   void write_notes(store& to, shard_id shard, timestamp now) const {
     const auto tx = to.write();
     if (change_.moves())
@@ -345,6 +349,7 @@ class conversion {
     for (const auto& context : report_.stopped) tx->put(table::meta, stopped_key(system_.context_named(context)), "1");
     if (shard == 0) groups_->write(*tx);
     keep_schedule_marks(*tx, shard);
+    keep_losses(*tx, shard);
     if (!report_.paused.empty() || !system_.schedules.empty())
       record_restore(*tx, {{std::max(now.ms, report_.last_time.ms + 1)}, report_.last_time});
     tx->commit();
@@ -365,6 +370,16 @@ class conversion {
       if (upto_.sequence) at = std::min(at, report_.last_time);
       if (!sent || sent->at < at) tx.put(table::meta, schedule_key(schedule.name), schedule_mark{at}.encode());
     }
+  }
+
+  void keep_losses(transaction& tx, shard_id shard) const {
+    constexpr timestamp end_of_time{std::numeric_limits<std::int64_t>::max()};
+    for (shard_id old = 0; old < from_.size(); ++old)
+      for (const auto& entry : losses_until(*from_[old]->read(), upto_.sequence ? report_.last_time : end_of_time))
+        restore_loss_entry(tx, entry, old, shard, change_.moves());
+    for (const auto& found : from_.cut.inconsistencies)
+      if (!upto_.sequence || found.offset <= *upto_.sequence)
+        for (const auto& entry : found.open_items) restore_loss_entry(tx, entry, found.lost_by, shard, change_.moves());
   }
 
   void complete_report() {
@@ -583,6 +598,7 @@ std::string to_text(const restore_report& report) {
         .append(with_program_name(", if the settings use it, until its data is reconciled; or see: crema calls resume\n"));
   for (const auto& what : report.not_kept) out += "not kept: " + what + "\n";
   for (const auto& what : report.inconsistent) out += "inconsistent: " + what + "\n";
+  if (!report.inconsistent.empty()) out += describe_open_items() + "\n";
   return out;
 }
 

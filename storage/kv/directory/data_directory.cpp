@@ -13,6 +13,7 @@
 #include <sstream>
 #include <utility>
 
+#include "core/base/text/program_name.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -88,6 +89,8 @@ int try_lock(int file, int how) { return flock(file, how | LOCK_NB) == 0 ? 0 : e
 }
 
 }  // namespace
+
+std::string recovery_advice() { return with_program_name("; 'crema recover' shows what this directory or a backup can bring back."); }
 
 std::string name_of_shard(std::size_t shard) { return shard_directory_prefix + std::to_string(shard); }
 

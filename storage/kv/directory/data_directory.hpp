@@ -23,6 +23,9 @@ inline constexpr const char* contents_file_name = "contents";
 inline constexpr const char* log_directory_name = "log";
 inline constexpr const char* shard_directory_prefix = "shard-";
 
+/// Ends the message of an error about lost or damaged data. It begins with a semicolon.
+std::string recovery_advice();
+
 /// The directory name of a shard in a data directory or backup with several shards.
 std::string name_of_shard(std::size_t shard);
 /// The highest shard number that has a subdirectory, plus 1. 0 if there is none.

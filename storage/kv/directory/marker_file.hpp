@@ -26,6 +26,7 @@ struct marker_file {
 
 inline constexpr marker_file no_replica_marker{"no-replica"};
 inline constexpr marker_file damaged_marker{"damaged"};
+inline constexpr marker_file begin_empty_marker{"begin-empty"};
 inline constexpr marker_file purged_marker{"purged"};
 inline constexpr marker_file foreign_backup_marker{"foreign-backup"};
 

@@ -14,6 +14,7 @@
 #include "core/base/process/c_deleter.hpp"
 #include "core/base/process/small_pages.hpp"
 #include "core/base/text/program_name.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::storage {
@@ -25,9 +26,7 @@ namespace fs = std::filesystem;
 // The first commit writes about 100 KiB. A larger file in a directory marked as unfinished came from elsewhere.
 constexpr std::uint64_t being_made_bytes_max = 4ULL << 20U;
 
-std::string what_to_do() {
-  return with_program_name("; restore a backup into a new directory ('crema restore'), or give another one with --data");
-}
+std::string what_to_do() { return recovery_advice() + " If this is the wrong directory, give another one with --data"; }
 
 [[noreturn]] void refuse_nothing(const fs::path& directory) {
   throw_format_error("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
@@ -134,8 +133,7 @@ void allocate_lock_file(const fs::path& path, unsigned readers) {
 // LMDB asserts on damaged pages and would abort the process. Thrown through its C frames instead, which the unwind tables of the
 // platforms we build for allow; without them it ends the process.
 void assertion_failed(MDB_env*, const char* text) {
-  throw storage_error(storage_errc::corrupt,
-                      std::string("The data file is damaged (") + text + "); restore a backup, or fetch the data from a replica.");
+  throw storage_error(storage_errc::corrupt, std::string("The data file is damaged (") + text + ")" + recovery_advice());
 }
 
 }  // namespace
@@ -266,11 +264,8 @@ bool environment::is_truncated(MDB_txn* reader) const {
 }
 
 void environment::reject_torn(const std::string& why) const {
-  throw storage_error(
-      storage_errc::corrupt,
-      "The file " + (directory_ / data_file_name).string() + " is incomplete (" + why +
-          with_program_name(
-              "): it was copied while a node wrote it, or truncated; restore a backup that 'crema backup' made into a new directory."));
+  throw storage_error(storage_errc::corrupt, "The file " + (directory_ / data_file_name).string() + " is incomplete (" + why +
+                                                 "): it was copied while a node wrote it, or truncated" + recovery_advice());
 }
 
 std::string environment::integrity_warning() const {

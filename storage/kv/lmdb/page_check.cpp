@@ -347,7 +347,8 @@ class table_scrub {
   /// Checks the leaf page with the keys from `from`, and advances `from` to its end. Returns false at the end of the table.
   bool next_leaf(std::string& from) {
     const auto note = pages_.tree_of(table_);
-    if (!note || note->size() != tree_bytes) throw storage_error(storage_errc::corrupt, "The list of tables is damaged; restore a backup.");
+    if (!note || note->size() != tree_bytes)
+      throw storage_error(storage_errc::corrupt, "The list of tables is damaged" + recovery_advice());
     const auto of = tree_at(*note, 0);
     if (of.root == no_page) return false;
     range keys;

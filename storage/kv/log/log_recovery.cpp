@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/text/program_name.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/store.hpp"
 
@@ -96,24 +97,21 @@ std::size_t first_noted(const std::vector<found_segment>& segments) {
 
 // Thrown by open_log for corruption before the end of the log. Has its location.
 struct log_damaged : storage_error {
-  log_damaged(const log_position& place, const std::string& what) : storage_error(storage_errc::corrupt, what), at(place) {}
-  log_position at;
+  explicit log_damaged(const log_damage& found) : storage_error(storage_errc::corrupt, found.what + recovery_advice()), damage(found) {}
+  log_damage damage;
 };
 
 [[noreturn]] void damaged(const fs::path& path, const log_position& at, const std::string& why) {
-  throw log_damaged(at, "The log is damaged: segment " + path.string() + " at offset " + std::to_string(at.offset) + ", " + why +
-                            with_program_name(". 'crema verify --repair' says what could be kept; else restore a backup."));
+  throw log_damaged({"The log is damaged: segment " + path.string() + " at offset " + std::to_string(at.offset) + ", " + why, at});
 }
 
 // Reads a log without a writer, segment by segment, and distinguishes its end from corruption.
 class recovery {
  public:
-  /// `passes_over`: skips corruption that lies entirely within `applied`.
-  recovery(const fs::path& directory, const last_indexes& applied, const log_visitor& visit, bool passes_over)
-      : found_(list_segments(directory)), applied_(applied), visit_(visit), passes_over_(passes_over) {
+  recovery(const fs::path& directory, const last_indexes& applied, const log_visitor& visit)
+      : found_(list_segments(directory)), applied_(applied), visit_(visit) {
     if (found_.empty())
-      throw storage_error(storage_errc::corrupt,
-                          "The log in " + directory.string() + " has no segment; restore a backup, or fetch the data from a replica.");
+      throw storage_error(storage_errc::corrupt, "The log in " + directory.string() + " has no segment" + recovery_advice());
     const auto kept = found_.begin() + static_cast<std::ptrdiff_t>(applied_.empty() ? first_noted(found_) : first_behind(found_, applied_));
     for (const auto& [stream, index] : applied_) log_.live.release(stream, index);
     kept_.assign(found_.begin(), kept);
@@ -149,25 +147,8 @@ class recovery {
     log_.segments.push_back({found.number, segment_head_bytes, {}});
     std::uint64_t at = segment_head_bytes;
     while (take_entry(found, bytes, head, at)) {}
-    for (; at + entry_head_bytes <= bytes.size; at += entry_alignment) {
-      const auto stray = bytes.whole_entry(head, at);
-      if (!stray) continue;
-      if (!follows_applied(stray->head)) {
-        look_at_stray(stray->head);
-        continue;
-      }
-      log_.end = {found.number, at};
-      last_index_.erase(stray->head.stream);
-      while (take_entry(found, bytes, head, at)) {}
-      at -= entry_alignment;
-    }
-  }
-
-  // Whether the preceding entries were durable when this one was written, and are applied.
-  bool follows_applied(const entry_head& head) const {
-    const auto has = applied_.find(head.stream);
-    return passes_over_ && head.kind == entry_kind::changes && head.synced > log_.end && has != applied_.end() &&
-           head.index <= has->second + 1;
+    for (; at + entry_head_bytes <= bytes.size; at += entry_alignment)
+      if (const auto stray = bytes.whole_entry(head, at)) look_at_stray(stray->head);
   }
 
   static segment_head head_or_damage(const segment_file& file, const found_segment& found) try {
@@ -227,7 +208,6 @@ class recovery {
   std::vector<found_segment> kept_, found_;
   const last_indexes& applied_;
   const log_visitor& visit_;
-  const bool passes_over_;
   recovered_log log_;
   last_indexes last_index_;
   bool has_entries_ = false;
@@ -308,26 +288,11 @@ void visit_whole_entries(const fs::path& directory, const log_position& from, co
   }
 }
 
-void copy_segment(const fs::path& from, const fs::path& to) {
-  constexpr std::uint64_t step = 4ULL << 20U;
-  const segment_file source(from, segment_file::use::read);
-  segment_file copy(to, segment_file::use::make);
-  for (std::uint64_t at = 0, end = source.size(); at < end; at += step) {
-    const auto bytes = source.read(at, std::min(step, end - at));
-    copy.write(at, {bytes});
-  }
-  copy.sync();
-}
-
 }  // namespace
 
 recovered_log recover_log(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) {
-  return recovery(directory, applied, visit, /*passes_over=*/false).run();
+  return recovery(directory, applied, visit).run();
 }
-
-void visit_after_applied(const fs::path& directory, const last_indexes& applied, const log_visitor& visit) try {
-  (void)recovery(directory, applied, visit, /*passes_over=*/true).run();
-} catch (const log_damaged&) {}  // beyond what is applied
 
 std::optional<std::uint64_t> read_stream(std::vector<found_segment> segments, const log_position& end, std::uint16_t stream,
                                          std::uint64_t from, std::uint64_t segments_max,
@@ -358,34 +323,8 @@ log_damage find_damage(const fs::path& directory, const last_indexes& applied, c
     (void)recover_log(directory, applied, kept);
     return {};
   } catch (const log_damaged& e) {
-    visit_whole_entries(directory, e.at, lost);
-    return {e.what(), e.at};
-  }
-}
-
-void quarantine_segments(const fs::path& directory, const log_damage& damage, const fs::path& aside) {
-  make_private_directories(aside);
-  if (!fs::is_empty(aside))
-    throw storage_error(storage_errc::unsupported,
-                        "The directory " + aside.string() + " holds files from an earlier repair; move it away, then repair again.");
-  for (const auto& s : list_segments(directory))
-    if (s.number >= damage.at.segment) copy_segment(s.path, aside / s.path.filename());
-  sync_path(aside);
-}
-
-// From the last segment to the first, so that a crash leaves no gap: the log is damaged at the same place, or ends there.
-void truncate_log(const fs::path& directory, const log_damage& damage) {
-  auto segments = list_segments(directory);
-  std::erase_if(segments, [&](const auto& s) { return s.number < damage.at.segment; });
-  for (auto s = segments.rbegin(); s != segments.rend(); ++s) {
-    if (s->number == damage.at.segment && damage.at.offset > segment_head_bytes) {
-      segment_file file(s->path, segment_file::use::write);
-      file.write_zeros(damage.at.offset, file.size());
-      file.sync();
-    } else {
-      remove_file(s->path);
-      sync_path(directory);
-    }
+    visit_whole_entries(directory, e.damage.at, lost);
+    return e.damage;
   }
 }
 

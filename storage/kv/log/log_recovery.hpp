@@ -1,5 +1,5 @@
-// Reads the log back: for recovery, which distinguishes the end from corruption; concurrently with the writer; and for a repair. Private to
-// storage/kv/log and storage/kv/logged.
+// Reads the log back: for recovery, which distinguishes the end from corruption; concurrently with the writer; and for intact_log. Private
+// to storage/.
 #pragma once
 
 #include <cstdint>
@@ -34,9 +34,6 @@ struct recovered_log {
 /// Reads the log for open_log, and throws the same errors.
 recovered_log recover_log(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
 
-/// Visits the same entries as recover_log, but does not throw on corruption: skips it if it is already applied, and otherwise stops.
-void visit_after_applied(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& visit);
-
 /// Reads a log that is being written. Visits the stream's entries, without notes, from index `from` to the durable position `end`. Returns
 /// the last index, or `from` - 1. Returns nullopt if there is a gap or a segment was recycled (`is_there` returns false), or
 /// `segments_max` segments were read after the first. Throws storage_error (corrupt, io) and exceptions from `visit`.
@@ -44,23 +41,14 @@ std::optional<std::uint64_t> read_stream(std::vector<found_segment> segments, co
                                          std::uint64_t from, std::uint64_t segments_max,
                                          const std::function<bool(std::uint64_t segment)>& is_there, const log_visitor& visit);
 
-// For `crema verify --repair`; no node may be running on the directory. A corrupt log is truncated at the corruption, because later entries
-// cannot be applied without the lost ones.
-
 struct log_damage {
   std::string what;  ///< includes the location; empty: the log is intact
-  log_position at;   ///< the truncation point
+  log_position at;   ///< where it begins
 };
 
 /// Finds the corruption that open_log would hit after `applied`. Visits the entries that would be kept (`kept`), then the readable entries
 /// after the corruption (`lost`). Throws storage_error: io, format, corrupt (no segment exists).
 log_damage find_damage(const std::filesystem::path& directory, const last_indexes& applied, const log_visitor& kept,
                        const log_visitor& lost);
-
-/// Copies the corrupt segment and all later ones into `aside`. Throws storage_error: unsupported (`aside` is not empty), full, io.
-void quarantine_segments(const std::filesystem::path& directory, const log_damage& damage, const std::filesystem::path& aside);
-
-/// A crash on the way leaves the log damaged, or cut. Throws storage_error (io).
-void truncate_log(const std::filesystem::path& directory, const log_damage& damage);
 
 }  // namespace crema::storage

@@ -12,6 +12,7 @@
 #include <cstring>
 #include <utility>
 
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/store.hpp"
 
 namespace crema::storage {
@@ -172,8 +173,7 @@ segment_head head_of(const segment_file& file, std::uint64_t number) {
   const auto head = decode_segment_head(file.read(0, segment_head_bytes));
   if (!head || head->number != number)
     throw storage_error(storage_errc::corrupt,
-                        "The header of the log segment " + file.path().string() +
-                            " is damaged, or it is another file; restore a backup, or fetch the data from a replica.");
+                        "The header of the log segment " + file.path().string() + " is damaged, or it is another file" + recovery_advice());
   return *head;
 }
 

@@ -17,6 +17,7 @@
 #include "core/base/process/assertion.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/text/program_name.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/log/log_recovery.hpp"
 #include "storage/kv/log/segment.hpp"
@@ -300,8 +301,7 @@ class segmented_log final : public write_ahead_log {
     if (last != applied + wanted.size() || (!wanted.empty() && wanted.back().index != last))
       throw storage_error(storage_errc::corrupt, "The log in " + directory_.string() + " does not continue from entry " +
                                                      std::to_string(applied) + " of the data: it ends with entry " + std::to_string(last) +
-                                                     ", and has " + std::to_string(wanted.size()) +
-                                                     " later ones. Restore a backup; in a cluster, empty the node's data directory.");
+                                                     ", and has " + std::to_string(wanted.size()) + " later ones" + recovery_advice());
     release(stream, applied);
     return stream_contents{note->second.payload, read_entries(wanted)};
   }

@@ -417,7 +417,7 @@ void require_nothing(const snapshot& state) {
       storage_errc::unsupported,
       with_program_name(
           "This data is a cluster replica; only a node of that cluster can open it. Start it with --node and its other settings. For a "
-          "copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema cluster recover'."));
+          "copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema recover'."));
 }
 
 // Replays the entries that the state lacks into a memtable.
@@ -435,7 +435,7 @@ class log_replay {
       visit_changes(entry.payload, [&](const change& c) { into_.insert(c.where, c.key, c.value, entry.index); });
     } catch (const decode_error& e) {
       throw storage_error(storage_errc::corrupt,
-                          "Entry " + std::to_string(entry.index) + " of the log cannot be read: " + e.what() + "; restore a backup.");
+                          "Entry " + std::to_string(entry.index) + " of the log cannot be read: " + e.what() + recovery_advice());
     }
     into_.publish(entry.index);
     if (recent_ != nullptr) recent_->add(entry.payload);
@@ -444,7 +444,7 @@ class log_replay {
   void finish() const {
     if (last_ != 0 && last_ < place_.index)
       throw storage_error(storage_errc::corrupt, "The log ends with entry " + std::to_string(last_) + ", but the data has those up to " +
-                                                     std::to_string(place_.index) + ": the end of the log was lost; restore a backup.");
+                                                     std::to_string(place_.index) + ": the end of the log was lost" + recovery_advice());
   }
 
  private:
@@ -480,9 +480,10 @@ opened_log begin_log(const fs::path& directory, std::uint64_t index, const logge
   if (!id_of_log(directory))
     throw storage_error(storage_errc::corrupt,
                         "This data is incomplete: its log is missing, because " + directory.string() +
-                            " has no segment. The log holds the latest acknowledged changes; put it back, or restore a backup.");
-  throw storage_error(storage_errc::corrupt,
-                      "The log in " + directory.string() + " belongs to other data; put the original log back, or restore a backup.");
+                            " has no segment. The log holds the latest acknowledged changes, so put it back if you can" +
+                            recovery_advice());
+  throw storage_error(storage_errc::corrupt, "The log in " + directory.string() +
+                                                 " belongs to other data. Put the original log back if you can" + recovery_advice());
 }
 
 // A standalone shard's note is empty.
@@ -609,7 +610,7 @@ std::optional<state_position> read_state_position(const snapshot& state) try {
   return place;
 } catch (const decode_error& e) {
   throw storage_error(storage_errc::corrupt,
-                      std::string("The log position in the data file cannot be read (") + e.what() + "); restore a backup.");
+                      std::string("The log position in the data file cannot be read (") + e.what() + ")" + recovery_advice());
 }
 
 void put_state_position(transaction& state, const state_position& place) {

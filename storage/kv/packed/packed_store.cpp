@@ -162,8 +162,9 @@ auto readable(Read read) {
   try {
     return read();
   } catch (const decode_error& e) {
-    throw storage_error(storage_errc::corrupt, "A block of index entries is damaged (" + std::string(e.what()) +
-                                                   with_program_name("): restore a backup, or rebuild the index with crema restore."));
+    throw storage_error(storage_errc::corrupt,
+                        "A block of index entries is damaged (" + std::string(e.what()) +
+                            with_program_name("): take a backup's data with 'crema recover', or rebuild the index with 'crema restore'."));
   }
 }
 

@@ -79,6 +79,8 @@ class simulated_cluster {
   testing::faulty_disk& disk() { return *scratch_.disk; }
   network& peer_connections() noexcept { return network_; }
   std::deque<machine>& machines() noexcept { return machines_; }
+  /// As in plan::microservices.
+  const std::string& microservice_of(const machine& m) const { return plan_.microservices.at(m.index); }
   std::uint64_t now() const noexcept { return now_; }  ///< in moments
 
   void run_briefly();

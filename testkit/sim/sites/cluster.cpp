@@ -129,6 +129,7 @@ class site_of_cluster final : public site {
       m.starts_at = simulated_cluster::never;
     }
   }
+  simulated_cluster* cluster() override { return &cluster_; }
   void heal() override {
     cluster_.peer_connections().repair();
     cluster_.disk().forget_faults();

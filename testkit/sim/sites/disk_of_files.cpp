@@ -7,6 +7,7 @@
 
 #include "storage/filtered/filtered_store.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/log/log_recovery.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/maintenance/page_damage.hpp"
@@ -154,7 +155,16 @@ class disk_of_files final : public simulated_disk {
     } catch (const storage_error&) {
       if (broken_ == canary::cut_damaged_log) {
         const auto none = [](const storage::log_entry&) {};
-        storage::truncate_log(directory, storage::find_damage(directory, {}, none, none));
+        const auto end = storage::find_damage(directory, {}, none, none).at;
+        for (const auto& s : storage::list_segments(directory)) {
+          if (s.number == end.segment && end.offset > storage::segment_head_bytes) {
+            storage::segment_file file(s.path, storage::segment_file::use::write);
+            file.write_zeros(end.offset, file.size());
+            file.sync();
+          } else if (s.number >= end.segment) {
+            storage::remove_file(s.path);
+          }
+        }
       } else {
         flip(*place);
       }

@@ -22,6 +22,8 @@
 
 namespace crema::sim {
 
+class simulated_cluster;
+
 class site {
  public:
   virtual ~site() = default;
@@ -47,6 +49,8 @@ class site {
   virtual bool fire_fault(const fault& f) = 0;
   /// Kills all nodes of a microservice, and keeps them off until heal(). Only in a cluster.
   virtual void kill_microservice(shard_id /*index*/) {}
+  /// For faults that need its machines. Null: it is one node.
+  virtual simulated_cluster* cluster() { return nullptr; }
   /// Heals the faults that persist.
   virtual void heal() = 0;
 

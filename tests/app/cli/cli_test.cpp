@@ -33,6 +33,7 @@ struct seen {
   std::optional<serve_options> serve;
   std::optional<verify_options> verify;
   std::optional<restore_options> restore;
+  std::optional<recover_options> recover;
 };
 
 outcome_of_run crema(std::vector<std::string> words, seen* what = nullptr) {
@@ -54,6 +55,10 @@ outcome_of_run crema(std::vector<std::string> words, seen* what = nullptr) {
   does.restore = [&](const restore_options& o) {
     if (what != nullptr) what->restore = o;
     return 0;
+  };
+  does.recover = [&](const recover_options& o) {
+    if (what != nullptr) what->recover = o;
+    return o.yes ? 0 : 1;
   };
   std::vector<const char*> argv{"crema"};
   for (const auto& w : words) argv.push_back(w.c_str());
@@ -242,18 +247,19 @@ TEST_CASE("cli: an invalid setting gives a one-line error, and nothing starts") 
   CHECK_THAT(crema({"serve", "--config", "/nonexistent.json"}).err, Contains("/nonexistent.json: cannot be read"));
 }
 
-TEST_CASE("cli: verify and restore pass on their options and return the exit code") {
+TEST_CASE("cli: verify, recover and restore pass on their options and return the exit code") {
   seen s;
   CHECK(crema({"verify", "--data", "/tmp/x", "--rebuild-views"}, &s).code == 1);
   REQUIRE(s.verify);
   CHECK(s.verify->rebuild_views);
   CHECK(s.verify->settings.get_text("data.directory") == "/tmp/x");
-  CHECK_FALSE(s.verify->repair);
-  CHECK(crema({"verify", "--repair"}, &s).code == 1);
-  CHECK((s.verify->repair && !s.verify->yes));
-  CHECK(crema({"verify", "--repair", "--yes"}, &s).code == 1);
-  CHECK((s.verify->repair && s.verify->yes));
-  CHECK(crema({"verify", "--yes"}, &s).code == 2);
+
+  CHECK(crema({"recover", "--data", "/tmp/x"}, &s).code == 1);
+  REQUIRE(s.recover);
+  CHECK((s.recover->shards.empty() && s.recover->from.empty()));
+  CHECK(crema({"recover", "--from", "/backup", "--shard", "payment", "--shard", "0", "--yes"}, &s).code == 0);
+  CHECK(s.recover->from == "/backup");
+  CHECK(s.recover->shards == std::vector<std::string>{"payment", "0"});
 
   CHECK(crema({"restore", "/backup", "--to", "4711"}, &s).code == 0);
   CHECK(s.restore->to_sequence == 4711U);

@@ -84,6 +84,75 @@ TEST_CASE("index: an offset is the same event from wherever it is read, over res
   }
 }
 
+// The positions of the events that a reader gets from `next` on, which moves to the end.
+std::vector<std::uint64_t> read_rest(shard_index& index, const selection& of, std::uint64_t& next) {
+  std::vector<std::uint64_t> positions;
+  while (index.events_from(of, next) > 0) {
+    std::optional<std::uint64_t> expected;
+    partition_read read{of, next, [&](const partition_event& e) {
+                          REQUIRE(e.offset == expected.value_or(std::max(e.offset, next)));  // a Kafka batch has no gap
+                          expected = e.offset + 1;
+                          positions.push_back(e.stored.offset);
+                          return true;
+                        }};
+    index.read({&read, 1});
+    REQUIRE(read.next == expected);
+    next = read.next;
+  }
+  return positions;
+}
+
+TEST_CASE("index: given recoveries that lose events, then each reader gets all that it has not read, and nothing twice") {
+  struct reader {
+    selection of;
+    std::uint64_t next = 0, unread_from = 0;  // an offset, and a sequence
+  };
+  for (auto [seed, last] = testing::seeds(60); seed <= last; ++seed) {
+    CAPTURE(seed);
+    rng dice(seed);
+    listed_source source;
+    std::optional<shard_index> index;
+    std::vector<reader> readers{{}, {{0, 1, 2}}, {{1, 3, 8}}, {{2, 0, 1}}};
+    std::vector<std::size_t> recovered_at{0};  // numbers of records
+    std::uint64_t now_ms = 1'800'000'000'000;
+    const auto end = [&] { return source.records.back().sequence + std::max(source.records.back().events, 1U); };
+    grow(source, dice, 30);
+    for (int round = 0; round < 12; ++round) {
+      if (dice.one_in(2)) {
+        source.records.resize(std::max<std::size_t>(1, recovered_at.back() + dice.below(source.records.size() - recovered_at.back() + 1)));
+        recovered_at.push_back(source.records.size());
+        source.begin_term(1);
+        std::erase_if(source.durable, [](const auto& note) { return !note.first.starts_with(offset_jumps_prefix); });
+        source.durable[offset_jumps_prefix + std::to_string(100'000 + end())] = offset_jump::after(0, end(), ++now_ms).encode();
+        for (auto& r : readers) r.unread_from = std::min(r.unread_from, end());
+      }
+      if (!index || dice.one_in(4)) index.emplace(source, ids, shard, shards, stride);
+      grow(source, dice, dice.one_in(3) ? 0 : dice.below(60));
+      index->follow(std::to_string(now_ms));
+      while (!index->count()) {}
+      source.commit();
+      for (auto& r : readers) {
+        std::vector<std::uint64_t> expected;
+        for (const auto& [position, ms] : expected_of(source, r.of))
+          if (position / shards >= r.unread_from) expected.push_back(position);
+        REQUIRE_FALSE(index->is_beyond(r.of, r.next));
+        REQUIRE(index->events_from(r.of, r.next) == expected.size());
+        if (dice.one_in(2)) continue;
+        REQUIRE(read_rest(*index, r.of, r.next) == expected);
+        if (!expected.empty()) REQUIRE(r.next == index->end_of(r.of));
+        r.unread_from = end();
+      }
+    }
+  }
+}
+
+TEST_CASE("index: offsets jump above those of any earlier jump, even with a clock that is wrong") {
+  const auto first = offset_jump::after(0, 5, 1'800'000'000'000);
+  CHECK(first.offset == 1'800'000'000'000'000);
+  CHECK(offset_jump::after(first.offset, 9, 1000).offset > first.offset + 1'000'000'000);
+  CHECK(offset_jump::after(0, 5, 0).offset > 1'000'000'000);
+}
+
 TEST_CASE("index: startup and reads scan one stride, regardless of the journal's length") {
   rng dice(1);
   listed_source source;

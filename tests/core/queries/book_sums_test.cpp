@@ -177,4 +177,20 @@ TEST_CASE("books: stored sums are ignored if they are incomplete or belong to ot
   }
 }
 
+TEST_CASE("books: given an accepted difference, then only that one and zero balance, and a new one has its own age") {
+  const auto system = harbour::harbour();
+  book_sums sums(system, 0);
+  sums.accept({cargo, 7, 5});
+  sums.accept({ships, 7, 1});
+  sums.count(value::of(compose<loaded>(tons{5})), 7, monday);
+  CHECK(sums.balanced());
+  CHECK(sums.of(cargo).written_off_amount == 5);
+  sums.count(value::of(compose<thrown_off>(tons{2})), 7, tuesday);
+  CHECK_FALSE(sums.balanced());
+  CHECK(sums.of(cargo, {}, 1).oldest.at(0).since == tuesday);
+  sums.count(value::of(compose<landed>(tons{3})), 7, tuesday);
+  CHECK(sums.balanced());
+  CHECK(sums.of(cargo).written_off == 0);
+}
+
 }  // namespace crema::book_sums_test

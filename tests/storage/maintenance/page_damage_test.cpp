@@ -89,7 +89,7 @@ TEST_CASE("page damage: given a journal or its description that is damaged from 
     for (const restore_target& target :
          {restore_target{}, restore_target{0, {}}, restore_target{1, {}}, restore_target{{}, timestamp{10'000}}})
       CHECK_THROWS_WITH(require_readable(d.directory.path, target.sequence), Catch::Contains("Restore another backup."));
-    CHECK_THAT(report_of(z->report).advice, Catch::Contains("restore a backup") && !Catch::Contains("--to"));
+    CHECK_THAT(report_of(z->report).advice, Catch::Contains("crema recover") && !Catch::Contains("--to"));
   }
 }
 

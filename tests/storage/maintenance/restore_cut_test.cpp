@@ -53,6 +53,7 @@ TEST_CASE("restore cut: if that would cost more than ten seconds, all is kept an
   if (last == 15) return;
   CHECK_THAT(cut.inconsistencies.front().text, Catch::Contains("/5 at 1970-01-01T00:00:05") && Catch::Contains("shard 0 has lost"));
   CHECK(cut.last_numbers.at(cups) == 5);
+  CHECK(cut.inconsistencies.front().open_items.size() == 1);
 }
 
 TEST_CASE("restore cut: a shard that went on without its backup rolls the others back") {

@@ -3,6 +3,7 @@
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/history.hpp"
+#include "storage/tables/offset_jumps.hpp"
 
 namespace crema::storage::new_history_test {
 
@@ -15,6 +16,22 @@ TEST_CASE("new history: groups keep their offsets and lose their members") {
   CHECK(tx->get(table::meta, "feed/offsets/billing") == "before");
   CHECK(tx->get(table::meta, "format") == "before");
   CHECK_FALSE(tx->get(table::meta, "feed/members/billing"));
+}
+
+TEST_CASE("new history: the feed's offsets jump with each recovery, and later histories keep the jumps") {
+  const auto s = make_memory_store();
+  const auto tx = s->write();
+  tx->put(table::meta, "history", "0000000000000001");
+  for (const std::int64_t n : {1, 2}) {
+    tx->put(table::meta, next_sequence_key(), number_key(static_cast<std::uint64_t>(10 * n)));
+    begin_recovery(*tx, 2, {1'800'000'000'000 + n});
+  }
+  begin_history(*tx, 3);
+  const auto jumps = read_offset_jumps(*tx);
+  REQUIRE(jumps.size() == 2);
+  CHECK(jumps.front().sequence == 10);
+  CHECK(jumps.back().sequence == 20);
+  CHECK(jumps.back().offset == 1'800'000'000'002'000);
 }
 
 TEST_CASE("new history: a record keeps the history in which it was written") {
@@ -34,19 +51,6 @@ TEST_CASE("new history: a record keeps the history in which it was written") {
   CHECK(histories.of(10) == "0000000000000003");
   CHECK(histories.of(19) == "0000000000000003");
   CHECK(histories.of(20) == "0000000000000004");
-}
-
-TEST_CASE("new history: given a sender that has lost records, then its next messages are new, and those that it has kept are not") {
-  const auto s = make_memory_store();
-  const auto tx = s->write();
-  tx->put(table::meta, arrivals_key(1, stored_id{2}), arrivals_value({10, 3}));
-  tx->put(table::meta, arrivals_key(2, stored_id{2}), arrivals_value({9, 3}));
-  const std::uint64_t next_sequences[] = {50, 10, 10};
-  rewind_arrivals(*tx, next_sequences, std::array{stored_id{0}, stored_id{1}, stored_id{2}});
-  CHECK((read_arrivals(*tx, 1, stored_id{2}) < message_id{10, 0}));
-  CHECK((read_arrivals(*tx, 1, stored_id{2}) >= message_id{9, 7}));
-  CHECK((read_arrivals(*tx, 2, stored_id{2}) == message_id{9, 3}));
-  CHECK_FALSE(tx->get(table::meta, arrivals_key(1, stored_id{0})));
 }
 
 }  // namespace crema::storage::new_history_test

@@ -122,6 +122,7 @@ function BookCard({ book, at }: { book: Book; at: Date }) {
           {say("comparedUntil")} <Time at={book.comparedUntil} />
         </p>
       )}
+      {book.writtenOff && <p class="muted">{say("writtenOff", { difference: number(book.writtenOff.difference) })}</p>}
       {book.overdue && <p class="busy">{book.overdue}</p>}
       <Differences book={book} at={at} />
     </li>

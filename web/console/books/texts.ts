@@ -6,6 +6,7 @@ export const say = texts({
     "The node continuously totals both sides of each book. They must balance, even after failures.",
     "노드가 일하는 동안 각 장부의 양쪽을 함께 셉니다. 중간에 무엇이 실패하더라도 양쪽은 일치해야 합니다.",
   ],
+  writtenOff: ["A difference of {difference} is written off.", "차이 {difference}은(는) 손실 처리되었습니다."],
   allAgree: ["All books balance.", "모두 일치합니다."],
   someBroken: [
     "Books that do not balance: {count} of {all}. Open a difference to see what happened.",

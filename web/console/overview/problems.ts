@@ -61,6 +61,7 @@ function ofComponents(components: Components): Wrong[] {
     .map(([name]) => meanings[name] ?? bad(say("down", { name }), "settings"));
   const damaged = storage?.damagedValues ?? 0;
   if (damaged > 0) found.push(bad(say("damaged", { count: number(damaged) }), "settings"));
+  if (Object.keys(components).some(name => name.startsWith("losses"))) found.push(bad(say("openItems"), "stuck"));
   if (threads?.lost)
     found.push(busy(say("threadsLost", { count: threads.lost, most: threads.lostMax ?? "?" }), "supervision"));
   if (storage?.slowsCommits) found.push(busy(say("slowDisk"), "settings"));

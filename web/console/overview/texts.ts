@@ -97,6 +97,7 @@ export const say = texts({
     "Too many messages wait for {contexts}: requests that would add to them are refused.",
     "{contexts}에서 대기 중인 메시지가 너무 많아, 메시지를 더하는 요청을 거부하고 있습니다.",
   ],
+  openItems: ["A loss of records has left open items.", "레코드 손실로 미결 항목이 남았습니다."],
   recovering: ["The node has just started, and is recovering.", "노드가 방금 시작되어 복구하는 중입니다."],
   receiversFail: [
     "People who cannot be notified: {count}. Delivery is retried.",

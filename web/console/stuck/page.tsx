@@ -1,4 +1,4 @@
-// Stuck work: dead letters, pending steps, waiting messages and timers, each with its cause and remedy.
+// Stuck work: open items, dead letters, pending steps, waiting messages and timers, each with its cause and remedy.
 
 import { exactTime, number, parseTime } from "../../core/format";
 import { grouped } from "../../core/grouped";
@@ -9,11 +9,12 @@ import { Act } from "../../parts/act";
 import { Shown } from "../../parts/shown";
 import { type Column, Table } from "../../parts/table";
 import { Badge, Time } from "../../parts/values";
-import type { DeadLetter, Holds, Outbox, Schedule } from "../answers";
+import type { DeadLetter, Holds, Losses, Outbox, Schedule } from "../answers";
 import { say as title } from "../texts";
 import { contextOf } from "../trace/steps";
 import { Actions, Filter, filtered, IdLink, isFiltered, type Run, TraceLink, useChange } from "./backlog";
 import { DeadLetters } from "./dead_letters";
+import { OpenItems } from "./losses";
 import { say } from "./texts";
 import { Why } from "./why";
 import "./stuck.css";
@@ -143,6 +144,7 @@ const often = { everyMs: 2000 }; // polled: stuck work has no events
 
 export default function Stuck() {
   const [letters, readLetters] = useLoaded<readonly DeadLetter[]>(filtered("deadletters"), often);
+  const [losses, readLosses] = useLoaded<Losses>("/actuator/losses", often);
   const [holds, readHolds] = useLoaded<Holds>("/actuator/holds", often);
   const [outbox, readOutbox] = useLoaded<Outbox>(filtered("outbox"), often);
   const [schedules, readSchedules] = useLoaded<readonly Schedule[]>("/actuator/schedules", often);
@@ -153,6 +155,7 @@ export default function Stuck() {
   const waits = outbox.value.data?.messages ?? [];
   const isFine =
     letters.value.data?.length === 0 &&
+    losses.value.data?.open.length === 0 &&
     holds.value.data?.holds.length === 0 &&
     outbox.value.data !== undefined &&
     waits.every(({ state }) => state === "not due");
@@ -173,6 +176,7 @@ export default function Stuck() {
       <Shown of={letters} onRetry={readLetters}>
         {all => all.length > 0 && <DeadLetters letters={all} run={run} />}
       </Shown>
+      {losses.value.data && <OpenItems {...losses.value.data} onChange={readLosses} />}
       <Shown of={holds} onRetry={readHolds}>
         {all => <OpenHolds {...all} />}
       </Shown>

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "storage/backup/restore/restore.hpp"
+#include "storage/tables/offset_jumps.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::group_offsets_test {
@@ -110,6 +111,21 @@ TEST_CASE("group offsets: given events that move to other partitions, then a gro
     else
       CHECK_THAT(to_text(report), Catch::Contains("it reads " + std::to_string(after.size() - before.size()) + " events again"));
   }
+}
+
+TEST_CASE("group offsets: given a shard that was recovered, then a restore keeps a group's place, also among the lost events") {
+  const auto data = with_events();
+  constexpr std::uint64_t cup_39 = 115, jumped_to = 1'800'000'000'000'000;  // its sequence
+  const auto tx = data.front()->write();
+  put_offset_jump(*tx, cup_39, {jumped_to / 1000});
+  tx->commit();
+  const auto unread_from = [&](std::uint64_t offset) {
+    put_note(*data.front(), note, feed::encode_offsets({{{alias.key, 0}, {offset, {}}}}));
+    return unread(restored(data, 1), alias);
+  };
+  CHECK(unread_from(75) == names{"0/38 v2", "0/39 v1", "0/39 v2", "0/40 v1", "0/40 v2"});
+  CHECK(unread_from(79) == names{"0/39 v1", "0/39 v2", "0/40 v1", "0/40 v2"});
+  CHECK(unread_from(jumped_to + 3) == names{"0/40 v2"});
 }
 
 TEST_CASE("group offsets: given a restore up to an event, then a group resumes at its offset, or at the end of the restored events") {

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "storage/backup/restore/lost_shard.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/maintenance/restore_cut.hpp"
 #include "tests/storage/small_system.hpp"
@@ -100,9 +99,9 @@ std::size_t open_records(const stores& shards) {
   return count;
 }
 
-data_source cut_source(const stores& shards, cut_choice choice) {
+data_source cut_source(const stores& shards) {
   data_source source(shards);
-  source.cut = choose_cut(std::vector<const store*>{shards[0].get(), shards[1].get()}, the_system(), choice);
+  source.cut = choose_cut(std::vector<const store*>{shards[0].get(), shards[1].get()}, the_system());
   return source;
 }
 
@@ -164,20 +163,12 @@ TEST_CASE("whole chains: given a shard has lost the root or an intent, then the 
                                     : with_chain(root_shard::confirmed, partner_shard::not_asked);
   const std::size_t shards = GENERATE(1U, 2U);
   CAPTURE(has_lost_root, shards);
-  CHECK(filled_cups(restored(cut_source(backup, cut_choice::by_its_cost), shards)).empty());
+  CHECK(filled_cups(restored(cut_source(backup), shards)).empty());
 }
 
 TEST_CASE("whole chains: given a shard has lost the step that it has confirmed, then its intent is committed again") {
-  auto backup = with_chain(root_shard::confirmed, partner_shard::pending);
-  SECTION("when all shards are restored") {
-    CHECK(filled_cups(restored(cut_source(backup, cut_choice::by_its_cost), GENERATE(1U, 2U))) == whole_chain);
-  }
-  SECTION("when only that shard is restored") {
-    auto copy = std::move(with_chain(root_shard::confirmed, partner_shard::pending)[1]);
-    resume_lost_shard(cut_source(backup, cut_choice::keeps_all), 1, *copy, the_system(), {});
-    backup[1] = std::move(copy);
-    CHECK(filled_cups(backup) == whole_chain);
-  }
+  const auto backup = with_chain(root_shard::confirmed, partner_shard::pending);
+  CHECK(filled_cups(restored(cut_source(backup), GENERATE(1U, 2U))) == whole_chain);
 }
 
 }  // namespace crema::whole_chains_test

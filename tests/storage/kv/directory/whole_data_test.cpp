@@ -84,7 +84,7 @@ TEST_CASE("whole: an empty data file, or none where there was one, is refused an
   const auto file = d.path / "data.mdb";
   fs::resize_file(file, 0);
   CHECK(opening(d.path).code == storage_errc::corrupt);
-  CHECK_THAT(opening(d.path).text, Catch::Contains("is empty") && Catch::Contains("crema restore"));
+  CHECK_THAT(opening(d.path).text, Catch::Contains("is empty") && Catch::Contains("crema recover"));
   CHECK(fs::file_size(file) == 0);
   fs::remove(file);
   CHECK(opening(d.path).code == storage_errc::corrupt);

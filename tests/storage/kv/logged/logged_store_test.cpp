@@ -541,7 +541,7 @@ TEST_CASE("logged store: given a cluster node's data, when they are opened stand
   bed b;
   put(*b.open(), "a", "1");
   open_log(b.log, b.options.log, [](const log_entry&) {})->append({private_stream, 1, 2, "", entry_kind::members});
-  CHECK_THROWS_WITH(b.open(), Catch::Contains("--node") && Catch::Contains("crema backup") && Catch::Contains("crema cluster recover"));
+  CHECK_THROWS_WITH(b.open(), Catch::Contains("--node") && Catch::Contains("crema backup") && Catch::Contains("crema recover"));
 }
 
 TEST_CASE("logged: collections that grow side by side fill their pages to four fifths at least") {

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "storage/backup/backup_writer.hpp"
+#include "storage/backup/backup_scheduler.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/end_marker.hpp"
@@ -357,11 +357,21 @@ TEST_CASE("continuous backup: a failed part is sent again, and the next writer r
   CHECK_THROWS(b.writer->send_base(b.now, {}));
   fs::copy(b.place / b.newest("bases/"), b.place / (b.newest("bases/") + ".new"));
   b.lead(b.data);
+  CHECK(b.writer->expire(b.now, 2h) == b.now);
   CHECK(b.writer->expire(b.now + 3'599'999, 2h) == b.now);
-  CHECK(b.bases() > kept);  // it is complete, so its writer might still name it
+  CHECK(b.bases() > kept);  // its writer might still name it
   CHECK(b.writer->expire(b.now + 3'600'000, 2h) == b.now);
   CHECK(b.bases() == kept);
   CHECK(b.is_complete());
+}
+
+TEST_CASE("continuous backup: a writer removes its own failed base backup at once") {
+  backed_up b;
+  b.objects.failures = 3;
+  CHECK_THROWS(b.writer->send_base(b.now, {}));
+  REQUIRE(b.bases() > 1);
+  b.writer->expire(b.now, 2h);
+  CHECK(b.bases() == 1);
 }
 
 TEST_CASE("continuous backup: housekeeping is sent once an hour, or by the last call") {
@@ -414,6 +424,11 @@ TEST_CASE("continuous backup: a base backup stays although a listing omits the b
   SECTION("the later of two") {
     last_listed = b.newest("commits/");
     b.take_base();
+  }
+  SECTION("the later of two, under a new leader") {
+    last_listed = b.newest("commits/");
+    b.take_base();
+    b.lead(b.data);
   }
   const auto bases = b.bases();
   const auto batches = b.keys_in("commits/");
@@ -495,6 +510,42 @@ TEST_CASE("continuous backup: an ancestor that is still written is neither repla
   b.writer->expire(b.now, 0s);
   CHECK(b.bases() == 1);
   CHECK_THROWS_WITH(b.restored(), Contains("several histories"));
+}
+
+TEST_CASE("continuous backup: when the first shard is recovered alone, another that hears of it late follows into the new history") {
+  backed_up first;
+  bed second;
+  const auto commits = second.options.log.recent_commits = std::make_shared<commit_buffer>(25'000);
+  const auto live = second.open(second.data);
+  std::string history = "0000000000000001";
+  const auto clock = [&] { return static_cast<std::int64_t>(++first.now); };
+  backup_scheduler scheduler({first.objects,
+                              24h,
+                              48h,
+                              second.options,
+                              "",
+                              [&] { return history; },
+                              {{*first.live, *first.options.log.recent_commits, first.data, [] { return false; }},
+                               {*live, *commits, second.data, [] { return true; }}},
+                              clock,
+                              clock,
+                              {3, [&] { return ++first.ids; }, [](auto, const auto&) {}}});
+  const auto work = [&] {
+    second.commit(*live, 2);
+    scheduler.follow_commits(1);
+    scheduler.maintain(1);
+    scheduler.follow_commits(1);
+  };
+  work();
+  first.begin_next_history();
+  first.take_base();
+  work();
+  history = "0000000000000002";
+  work();
+  const auto found = find_backup(first.objects).value();
+  CHECK(found.folder() == "0000000000000002/");
+  REQUIRE(found.shards().size() == 2);
+  CHECK(found.shards().back().best_chain().value().batches.back().end == commits->held().end);
 }
 
 TEST_CASE("continuous backup: a stop ends the wait for a directory that hangs") {

@@ -1,0 +1,43 @@
+// Greets the other shards at each start, so that a shard that has gone back in time learns of it at once (partner_shards.hpp). It also
+// completes `crema recover`, which had only the shard's own data (docs/adr/0089):
+//
+//   1. Each partner replies with what it knows of this shard. The journal and all numbers resume beyond that.
+//   2. Each partner reads its journal from the loss on. It sends the messages and verdicts that it has already delivered, and an open item
+//      for each record that depends on a lost one.
+//
+// The other actors start afterwards. Each step can be repeated.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <vector>
+
+#include "actors/runtime/directory.hpp"
+#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/partner_shards.hpp"
+#include "actors/runtime/record_clock.hpp"
+#include "actors/transactions/transaction_manager.hpp"
+
+namespace crema::actors {
+
+/// A lost notification is not sent again after this time: its receiver has probably got it, and it is stale otherwise.
+inline constexpr std::chrono::minutes repeated_notification_age_max{10};
+
+struct greet_partner {
+  shard_id which = 0;
+};
+
+struct shard_recovery_dependencies : shard_dependencies {
+  record_clock& records;
+  std::vector<context_status>& contexts;
+  message_dispatcher& dispatcher;
+  transaction_manager& transactions;
+  actors::directory& directory;
+  partner_shards& partners;
+  std::function<void()> on_recovered;  ///< called on any thread
+};
+
+/// `parent` monitors it.
+caf::actor spawn_shard_recovery(base_actor& parent, const shard_recovery_dependencies& shared);
+
+}  // namespace crema::actors

@@ -1,0 +1,54 @@
+// What `crema recover` can bring a shard back from: the node's own files, and a backup. Both are only read.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <crema/placement.hpp>
+#include "app/backup/settings.hpp"
+#include "storage/backup/retrying_store.hpp"
+#include "storage/backup/stored_history.hpp"
+#include "storage/node_store.hpp"
+
+namespace crema::commands {
+
+struct shard_source {
+  std::filesystem::path directory = {};
+  std::unique_ptr<storage::store> data = {};  ///< null: there are none, or they cannot be used
+  std::string damage = {};                    ///< with `data`: of the log
+  std::string loss = {};                      ///< what it is known to lack; empty: nothing
+  bool has_older_members = false;             ///< its log changes the members that its data file names
+  std::uint64_t term = 0;                     ///< of a replica's last entry
+
+  bool is_used() const noexcept { return data || !damage.empty(); }
+  /// The histories from which it descends, and then its own.
+  std::vector<std::uint64_t> lineage() const;
+};
+
+/// The data file in `shard` with the intact part of its log. Checks every page and value. Throws storage_error: locked, io.
+shard_source read_own_shard(const std::filesystem::path& shard, const storage::node_store_options& options);
+
+/// Downloads a shard when it is first asked for, and no other. Throws std::runtime_error.
+class backup_shards {
+ public:
+  /// `work`: a directory for the downloads.
+  backup_shards(const offsite::backup_settings& from, storage::node_store_options options, std::filesystem::path work);
+
+  /// Nothing: the place has no backup yet.
+  const std::optional<storage::stored_history>& history() const noexcept { return history_; }
+  shard_source& of(shard_id shard);
+
+ private:
+  const storage::node_store_options options_;
+  const std::filesystem::path work_;
+  const std::unique_ptr<storage::object_store> place_;
+  storage::retrying_store objects_;
+  const std::optional<storage::stored_history> history_;
+  std::map<shard_id, shard_source> downloaded_;
+};
+
+}  // namespace crema::commands

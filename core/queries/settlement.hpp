@@ -1,0 +1,34 @@
+// An operator settles the open items of a loss (storage/tables/open_items.hpp). Their numbers count in the books of other shards, so
+// every shard takes three steps, each after all have taken the one before:
+//
+//   find:  it waits until the other shards have counted its amounts, and returns its open items.
+//   books: it accepts the differences under the items' numbers. To resolve an item, it refuses if there is one.
+//   close: it replaces its items by settlements.
+//
+// An item stays open until the last step, so the same request completes a settlement that has failed. Pure.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <nlohmann/json_fwd.hpp>
+#include <string>
+#include <vector>
+
+#include <crema/result.hpp>
+
+namespace crema {
+
+struct settlement_request {
+  std::string id;           ///< of an item; empty: all that the shards list
+  bool writes_off = false;  ///< false: resolves
+  std::string reason = {}, by = {};
+};
+
+using settlement_handler = std::function<void(const result<nlohmann::json>&)>;
+/// Has every shard take the step (shard_operations::take_settlement_step). `done` gets the array of their answers, or a rejection.
+using settlement_step_runner = std::function<void(const nlohmann::json& step, settlement_handler done)>;
+
+/// `done` gets {"settled": the ids, "complete": false if more items are open than the shards list}, on any thread.
+void settle_open_items(const settlement_request& wanted, const settlement_step_runner& in_all_shards, const settlement_handler& done);
+
+}  // namespace crema

@@ -1,0 +1,220 @@
+// A shard that has gone back in time is noticed, and is recovered while the others run (docs/operate/recover.md).
+#include <nlohmann/json.hpp>
+
+#include "actors/messaging/shard_recovery.hpp"
+#include "actors/supervision/services.hpp"
+#include "behaviors/cafeteria/cafeteria.hpp"
+#include "behaviors/cafeteria/order.hpp"
+#include "storage/tables/history.hpp"
+#include "tests/actors/stepped_shards.hpp"
+#include "tests/support/theater.hpp"
+
+namespace crema::recovery_test {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+using disk_image = std::map<std::pair<storage::table, std::string>, std::string>;
+
+disk_image image_of(testing::stepped_node& n) {
+  disk_image all;
+  const auto now = n.disk()->read();
+  for (std::size_t i = 0; i < storage::table_count; ++i)
+    for (const auto at = now->open(static_cast<storage::table>(i)); at->next();)
+      all.emplace(std::pair(static_cast<storage::table>(i), std::string(at->key())), at->value());
+  return all;
+}
+
+void put_back(testing::stepped_node& n, const disk_image& earlier) {
+  n.stop();
+  n.clock().advance(1ms);  // another run has another id
+  const auto present = image_of(n);
+  const auto tx = n.disk()->write();
+  for (const auto& [at, bytes] : present) tx->erase(at.first, at.second);
+  for (const auto& [at, bytes] : earlier) tx->put(at.first, at.second, bytes);
+  tx->commit();
+}
+
+void recover(testing::stepped_node& n) {
+  n.stop();
+  const auto tx = n.disk()->write();
+  storage::begin_recovery(*tx, static_cast<std::uint64_t>(n.clock().wall().ms), n.clock().wall());
+  tx->commit();
+  n.start();
+}
+
+bool drops_all(const actors::message_batch& /*b*/) { return true; }
+
+struct split_cafeteria : testing::stepped_shards {
+  split_cafeteria() : stepped_shards(cafeteria::cafeteria(), {}, {1, true}) { place(); }
+
+  auto send_order(std::int64_t amount = 10) {
+    return shard_of("order").send("order", {}, cafeteria::place_order{"01012345679", "coffee", 1, amount});
+  }
+  std::uint64_t place() {
+    const auto placed = send_order();
+    wait(1s);
+    REQUIRE(placed->ok());
+    return placed->answer->resource.id;
+  }
+  std::size_t count(std::string_view context) {
+    auto& n = shard_of(context);
+    return n.node().list({false, n.system().context_named(context).index}, {.limit = 1000})->rows.size();
+  }
+  std::set<std::string> open_items(std::string_view context) {
+    std::set<std::string> ids;
+    for (const auto report = shard_of(context).node().inspect("losses"); const auto& item : report.at("open"))
+      ids.insert(item.at("id").get<std::string>());
+    return ids;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("recovery: given a reverted shard, then it stops before any partner takes its word, and does not start again") {
+  split_cafeteria c;
+  auto& orders = c.shard_of("order");
+  const auto earlier = image_of(orders);
+  c.place();
+  put_back(orders, earlier);
+  c.intercepts = drops_all;
+  orders.start();
+  if (GENERATE(false, true)) orders.node().skip_to(1000);  // it is then ahead of all that the others know
+  c.wait(100ms);
+  REQUIRE(orders.failed_with.empty());
+
+  c.intercepts = [](const actors::message_batch& b) { return b.context == actors::partner_shards::recovery_context; };
+  const auto placed = c.send_order(5);
+  c.wait(500ms);
+  c.intercepts = nullptr;
+  c.wait(2s);
+  CHECK_FALSE(placed->ok());
+  CHECK(c.count("payment") == 2);
+  CHECK_THAT(orders.failed_with, Catch::Contains("'order' has gone back in time") && Catch::Contains("crema recover"));
+  orders.stop();
+  CHECK_THROWS_WITH(orders.start(), Catch::Contains("has gone back in time"));
+}
+
+TEST_CASE("recovery: given a shard that has run many times unseen by its partners, then they take it as it is") {
+  split_cafeteria c;
+  auto& orders = c.shard_of("order");
+  c.intercepts = drops_all;
+  for (std::uint64_t run = 1; run <= 10; ++run) {
+    orders.crash();
+    orders.node().skip_to(1000 * run);
+    c.wait(100ms);
+  }
+  c.intercepts = nullptr;
+  c.wait(2s);
+  c.place();
+  CHECK(orders.failed_with.empty());
+}
+
+TEST_CASE("recovery: given lost orders, then their numbers are not used again, and their payments are open items") {
+  split_cafeteria c;
+  auto& orders = c.shard_of("order");
+  const auto earlier = image_of(orders);
+  c.place();
+  orders.shared().contexts[orders.system().context_named("order").index].note_allocated(50'000);  // as refused requests do
+  const auto last = c.place();
+  put_back(orders, earlier);
+
+  c.intercepts = [drinks = c.shard_of("drink").shared().settings.place.shard](const actors::message_batch& b) { return b.from == drinks; };
+  recover(orders);
+  c.wait(3s);
+  const auto early = c.send_order();
+  c.run_until_idle();
+  CHECK_THAT(early->answer.value().refused.value().detail, Catch::Contains("waits for the microservice 'drink'"));
+  CHECK(orders.node().health().at("recovery").at("waitsFor") == nlohmann::json::array({"the microservice 'drink'"}));
+
+  c.intercepts = nullptr;
+  c.wait(2s);
+  CHECK(c.place() > last);
+  CHECK(c.count("order") == 2);
+  CHECK(c.count("payment") == 4);
+  CHECK(c.open_items("order") == std::set<std::string>{"order/2", "order/" + std::to_string(last)});
+}
+
+TEST_CASE("recovery: given a crash at any of its steps, then each lost message arrives once") {
+  bool is_interrupted = true;
+  for (int steps = 0; is_interrupted; steps += 3) {
+    CAPTURE(steps);
+    split_cafeteria c;
+    auto& drinks = c.shard_of("drink");
+    const auto earlier = image_of(drinks);
+    c.place();
+    c.place();
+    put_back(drinks, earlier);
+    recover(drinks);
+    for (int done = 0; done < steps; ++done)
+      if (!c.step()) c.wait(50ms, 50ms);
+    is_interrupted = drinks.shared().partners->is_recovering();
+    c.crash();
+    c.wait(2s);
+    c.place();
+    CHECK(c.count("drink") == 4);
+    CHECK(c.open_items("drink").empty());
+    c.check_at_rest();
+  }
+}
+
+TEST_CASE("recovery: given a partner that goes back to any moment of a chain, then its step is recorded, or is an open item") {
+  for (std::size_t commits = 0; commits < 3; ++commits) {
+    CAPTURE(commits);
+    split_cafeteria c;
+    auto& paying = c.shard_of("payment");
+    std::vector images{image_of(paying)};
+    const auto placed = c.send_order();
+    for (auto end = paying.shared().journal.durable(); c.step();)
+      if (std::exchange(end, paying.shared().journal.durable()) != paying.shared().journal.durable()) images.push_back(image_of(paying));
+    c.wait(1s);
+    REQUIRE(placed->ok());
+    put_back(paying, images.at(commits));  // nothing, its intent, and its step
+    recover(paying);
+    c.wait(2s);
+    CHECK(c.count("payment") == (commits == 0 ? 1U : 2U));
+    CHECK(c.open_items("payment").size() == (commits < 2 ? 1U : 0U));  // the drink has followed from the lost step
+    CHECK(c.count("drink") == 2);
+    CHECK(paying.rows_in(storage::table::outbox) == 0);
+  }
+}
+
+TEST_CASE("recovery: a lost notification is sent again only while it is recent") {
+  const auto margin = GENERATE(-10s, 10s);
+  split_cafeteria c;
+  auto& center = c.shard_of("customercenter");
+  const auto earlier = image_of(center);
+  c.place();
+  c.wait(actors::repeated_notification_age_max + margin, 10s);
+  const auto before = center.sink->delivered;
+  put_back(center, earlier);
+  recover(center);
+  c.wait(2s);
+  CHECK(center.sink->delivered.size() == before.size() + (margin < 0s ? 1 : 0));
+}
+
+TEST_CASE("recovery: given a reverted shard that has sent messages under used ids before it was noticed, then they arrive") {
+  using namespace theater;
+  testing::stepped_shards n(declare(), {}, {1, true});
+  auto& bills = n.shard_of("bill");
+  for (const auto* const name : {"ann", "bob"}) n.shard_of("reservation").send("reservation", {}, compose<reserve>(guest{name}));
+  n.wait(1s);
+  const auto earlier = image_of(bills);
+  REQUIRE_FALSE(bills.ask("bill", 1, pay{}).refused);
+  n.wait(1s);
+  put_back(bills, earlier);
+  n.intercepts = drops_all;
+  bills.start();
+  n.run_until_idle();
+  REQUIRE_FALSE(bills.ask("bill", 2, pay{}).refused);
+  n.intercepts = nullptr;
+  n.wait(2s);
+  REQUIRE_FALSE(bills.failed_with.empty());
+  CHECK(n.rows<reservation>("reservation").at(2).status == stage::open);
+  recover(bills);
+  n.wait(2s);
+  CHECK(n.rows<reservation>("reservation").at(2).status == stage::paid);
+}
+
+}  // namespace crema::recovery_test

@@ -1,0 +1,76 @@
+"""Nodes that keep running follow a shard that was recovered alone."""
+
+import json
+
+from cluster import Cluster, answered, place_with_key
+from crema import await_backup, nothing_under_way, run, total, wait_until
+from lost_changes import losing_changes
+from microservices import Microservices
+
+
+def consume(node):
+    """The phone numbers of the orders that the group has not consumed yet."""
+    phones = []
+    while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), 30, "a batch")).headers.get("Crema-Receipt"):
+        phones += [json.loads(line)["phoneNumber"] for line in batch.text.splitlines()]
+        assert answered(lambda: node.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt})).status_code == 204
+    return sorted(phones)
+
+
+def place_all(node, first, count):
+    phones = [f"010{first + n:08}" for n in range(count)]
+    for phone in phones:
+        place_with_key(node, phone)
+    nothing_under_way(node)
+    return phones
+
+
+def history_in_tag(node, path):
+    return answered(lambda: node.get(path)).headers["ETag"].split("-")[1]
+
+
+def test_a_group_misses_no_new_event_and_etags_change(tmp_path, request):
+    services = Microservices(tmp_path, groups=[["payment", "drink", "sale"]])
+    request.addfinalizer(services.end)
+    gateway, order = services.start().gateway, services.nodes["order"]
+    kept = f"/orders/{place_with_key(gateway)}"
+    with losing_changes(order):
+        services.wait_until_whole()
+        lost = place_all(gateway, 100, 10)
+        assert set(lost) < set(consume(gateway))
+        before = history_in_tag(gateway, kept)
+    order.start()
+    services.wait_until_whole()
+    new = place_all(gateway, 200, 20)
+    assert consume(gateway) == new
+    assert [group["lag"] for group in answered(lambda: gateway.get("/actuator/groups")).json()] == [0]
+    assert history_in_tag(gateway, kept) == history_in_tag(order, kept) != before
+
+
+def test_all_shards_are_backed_up_in_the_new_history_of_the_first(make_node, tmp_path, request):
+    (backup := tmp_path / "backup").mkdir()
+    cluster = Cluster(tmp_path / "nodes", settings={"backup.url": backup, "cluster.shards": 2, "cluster.replicas": 1}, names=["n1", "n2"])
+    request.addfinalizer(cluster.end)
+    first, second = cluster.start().nodes.values()
+
+    def history_at(node):
+        return answered(lambda: node.get("/events", params={"from": "end"})).headers["Crema-History"]
+
+    def place_and_back_up(number):
+        place_all(second, number, 8)
+        await_backup(first)
+        await_backup(second)
+
+    place_and_back_up(100)
+    before = history_at(second)
+    first.stop()
+    recovered = run("recover", "--yes", "--data", first.data, "--shard", 0)
+    assert recovered.returncode == 0, recovered.stdout + recovered.stderr
+    first.start()
+    wait_until(lambda: history_at(second) == history_at(first) != before, 30, "the new history")
+    cluster.wait_for_members(cluster.nodes)
+    place_and_back_up(200)
+    restored = make_node({"cluster.shards": 2}, started=False)
+    said = run("restore", backup, "--data", restored.data)
+    assert said.returncode == 0, said.stdout + said.stderr
+    assert total(restored.start(), "orders") == 16

@@ -1,0 +1,40 @@
+"""A system of microservices in which one has lost records."""
+
+import contextlib
+import shutil
+
+from cluster import place_with_key
+from crema import books_balance, run, wait_until
+from microservices import Microservices
+
+
+def open_items(node):
+    listed = node.get("/actuator/losses", headers=node.as_manager)
+    return {item["id"]: item for item in listed.json().get("open", [])}
+
+
+@contextlib.contextmanager
+def lost_payments(directory, count, settings=None):
+    """Yields the system, and the ids of the open items: one for each order whose payment is lost."""
+    system = Microservices(directory / "split", settings=settings).start()
+    try:
+        payment = system.nodes["payment"]
+        place_with_key(system.gateway)
+        books_balance(system.gateway)
+        payment.kill9()
+        shutil.copytree(payment.data, directory / "snapshot")
+        payment.launch()
+        system.wait_until_whole()
+        ids = [f"order/{place_with_key(system.gateway)}" for _ in range(count)]
+        books_balance(system.gateway)
+        payment.kill9()
+        shutil.rmtree(payment.data)
+        shutil.move(directory / "snapshot", payment.data)
+        recovered = run("recover", "--data", payment.data, "--yes")
+        assert recovered.returncode == 0, recovered.stdout + recovered.stderr
+        payment.launch()
+        system.wait_until_whole()
+        wait_until(lambda: set(open_items(system.gateway)) == set(ids), 30, "the open items")
+        yield system, ids
+    finally:
+        system.end()
