@@ -27,7 +27,7 @@ namespace crema::actors {
 
 namespace {
 
-struct shard_is_recovered {};
+struct may_serve_now {};
 
 // The root of the tree: one supervisor per context, the admission queue, the timers, the housekeeper, the builder and, where they are
 // needed, the bookkeeper, the schedules, the fault keeper, and the actors that talk to other shards. Exceeding its restart
@@ -60,7 +60,7 @@ class root_supervisor : public supervisor {
     }
     supervise(std::move(all));
     start_children();
-    return supervising([this](shard_is_recovered) { start_children(); }, [this](context_switch& m) { switch_context(std::move(m)); },
+    return supervising([this](may_serve_now) { start_children(); }, [this](context_switch& m) { switch_context(std::move(m)); },
                        [this](faults_changed) { notify_of_faults(); },
                        [this](waiting_change& m) {
                          const auto& context = children()[m.context].handle;
@@ -76,13 +76,15 @@ class root_supervisor : public supervisor {
   const char* name() const override { return "crema.root"; }
 
  private:
-  // A recovering shard decides nothing, and allocates no number.
+  // A shard that is recovering, or may have gone back in time, decides nothing, allocates no number and makes no call.
   void start_children() {
-    const bool is_recovering = shared_.partners && shared_.partners->is_recovering();
+    constexpr milliseconds look_for_confirmation_every{5};
+    const bool must_wait = shared_.partners && !shared_.partners->is_confirmed();
     for (std::size_t i = 0; i < children().size(); ++i)
       if (const auto& c = children()[i];
-          !c.handle && (!is_recovering || c.slot == &shared_.directory.arrivals || c.slot == &shared_.directory.recovery))
+          !c.handle && (!must_wait || c.slot == &shared_.directory.arrivals || c.slot == &shared_.directory.recovery))
         start(i);
+    if (must_wait && shared_.partners->serves()) send_after(this, look_for_confirmation_every, may_serve_now{});
   }
 
   caf::actor spawn_child(std::size_t i) override {
@@ -102,9 +104,7 @@ class root_supervisor : public supervisor {
     if (which == "askServer") return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.directory, s.send_to_shard});
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, s.send_to_shard});
     if (which == "recovery") {
-      const auto tell = [self = caf::actor_cast<caf::actor_addr>(this)] {
-        send_to(caf::actor_cast<caf::actor>(self), shard_is_recovered{});
-      };
+      const auto tell = [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), may_serve_now{}); };
       return spawn_shard_recovery(*this, {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, tell});
     }
     if (which == "references") return spawn_reference_copier(*this, {s, *s.references, s.send_to_shard, s.directory.reference_copier});

@@ -765,7 +765,7 @@ class command_line {
     c.footer(
         "Stop this node first; other microservices and shards keep running. If a majority of the shard's replicas still runs,\n"
         "you do not need this command: start the node with an empty directory.\n"
-        "It compares the directory (its data file and the intact part of its log) with the backup, and keeps the one that goes further.\n"
+        "It keeps the directory (its data file and the intact part of its log), unless the backup has changes that this lacks.\n"
         "The node becomes the only member of the shard, in a new history. The former files are kept in the folder 'replaced'.\n"
         "Then start the node as usual, and settle what was lost with crema losses. See docs/operate/recover.md.\n"
         "Exit code 1: nothing was recovered, also because --yes is missing.\n"

@@ -311,7 +311,10 @@ class shard_recovery {
     const auto of_stored = stored.lineage(), of_own = own.lineage();
     if (std::ranges::count(of_stored, of_own.back()) == 0 && std::ranges::count(of_own, of_stored.back()) == 0) refuse_other_history();
     if (of_stored.back() != of_own.back()) return std::ranges::count(of_stored, of_own.back()) > 0;
-    return stored.term > own.term || !storage::read_lineage(*own.data->read()).contains(storage::read_lineage(*stored.data->read()).last());
+    const auto of_backup = stored.data->read(), of_directory = own.data->read();
+    const auto index_of = [](const storage::snapshot& s) { return storage::read_state_position(s).value().index; };
+    return stored.term > own.term || index_of(*of_backup) > index_of(*of_directory) ||
+           !storage::read_lineage(*of_directory).contains(storage::read_lineage(*of_backup).last());
   }
 
   void choose_source(shard_id shard) {
@@ -400,6 +403,9 @@ class shard_recovery {
       return;
     }
     const auto name = describe_shard(system_, {shard, count_});
+    if (is_cluster_ && !own.data && !is_coordination_shard(system_, shard))
+      throw config::config_error(name + " cannot be read either. If other nodes have it, move " + own.directory.string() +
+                                 " away; otherwise add --shard " + std::to_string(shard));
     if (!is_cluster_ || (own.data && !can_be_spared()))
       throw config::config_error(name + " is damaged or missing too, and no majority of its replicas runs; start them, or add --shard " +
                                  std::to_string(shard));

@@ -96,6 +96,32 @@ TEST_CASE("recovery: given a reverted shard, then it stops before any partner ta
   CHECK_THROWS_WITH(orders.start(), Catch::Contains("has gone back in time"));
 }
 
+TEST_CASE("recovery: given a shard without another replica, then its contexts start when its partners have answered, or had their time") {
+  split_cafeteria c;
+  auto& orders = c.shard_of("order");
+  const auto settings = orders.shared().settings;
+  const auto runs = [&] { return orders.shared().contexts[orders.system().context_named("order").index].running.load(); };
+  telemetry::metrics metrics;
+  telemetry::trace_ring traces(orders.trace_settings);
+  actors::node_dependencies parts;
+  parts.system = &orders.system();
+  parts.time = &orders.clock();
+  parts.metrics = &metrics;
+  parts.traces = &traces;
+  parts.send_to_shard = orders.send_to_shard;
+  parts.shard_map = orders.shard_map;
+  parts.awaits_confirmation = true;
+  const bool are_silent = GENERATE(false, true);
+  if (are_silent) c.intercepts = drops_all;
+  orders.stop();
+  orders.start_on(orders.disk(), parts, settings);
+  c.wait(actors::partner_shards::confirmation_wait_max - 10ms, 10ms);
+  CHECK(runs() == !are_silent);
+  c.wait(10ms, 10ms);
+  CHECK(runs());
+  orders.stop();
+}
+
 TEST_CASE("recovery: given a shard that has run many times unseen by its partners, then they take it as it is") {
   split_cafeteria c;
   auto& orders = c.shard_of("order");
