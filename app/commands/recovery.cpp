@@ -311,10 +311,8 @@ class shard_recovery {
     const auto of_stored = stored.lineage(), of_own = own.lineage();
     if (std::ranges::count(of_stored, of_own.back()) == 0 && std::ranges::count(of_own, of_stored.back()) == 0) refuse_other_history();
     if (of_stored.back() != of_own.back()) return std::ranges::count(of_stored, of_own.back()) > 0;
-    const auto of_backup = stored.data->read(), of_directory = own.data->read();
-    const auto index_of = [](const storage::snapshot& s) { return storage::read_state_position(s).value().index; };
-    return stored.term > own.term || index_of(*of_backup) > index_of(*of_directory) ||
-           !storage::read_lineage(*of_directory).contains(storage::read_lineage(*of_backup).last());
+    return stored.term > own.term || stored.index > own.index ||
+           !storage::read_lineage(*own.data->read()).contains(storage::read_lineage(*stored.data->read()).last());
   }
 
   void choose_source(shard_id shard) {

@@ -57,6 +57,7 @@ shard_source read_own_shard(const std::filesystem::path& shard, const storage::n
   const auto log = storage::read_intact_log(*place, shard);
   shard_source own{shard, nullptr, log.damage};
   own.term = term_of_state(*state);
+  own.index = place->index + log.entries.size();
   std::vector<storage::log_entry> behind;
   for (const auto& e : log.entries) {
     const bool has_members = e.head.kind == storage::entry_kind::members;
@@ -91,6 +92,7 @@ shard_source& backup_shards::of(shard_id shard) {
   auto& stored =
       downloaded_[shard] = {to, open_state_to_read(to, options_), {}, "the changes after " + to_iso_text(download.until()) + ", if any"};
   stored.term = term_of_state(*stored.data);
+  stored.index = storage::read_state_position(*stored.data->read()).value().index;
   return stored;
 }
 

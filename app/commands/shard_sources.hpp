@@ -22,7 +22,7 @@ struct shard_source {
   std::string damage = {};                    ///< with `data`: of the log
   std::string loss = {};                      ///< what it is known to lack; empty: nothing
   bool has_older_members = false;             ///< its log changes the members that its data file names
-  std::uint64_t term = 0;                     ///< of a replica's last entry
+  std::uint64_t term = 0, index = 0;          ///< of its last commit; only a replica has a term
 
   bool is_used() const noexcept { return data || !damage.empty(); }
   /// The histories from which it descends, and then its own.

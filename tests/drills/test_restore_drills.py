@@ -225,7 +225,7 @@ def test_an_emptied_microservice_rebuilds_its_views_but_begins_without_its_aggre
 
         lose(payment)
         assert "crema recover" in last_words(payment)
-        assert "loses: everything" in recover(payment, "--shard", "payment")
+        assert "loses: everything" in run("recover", "--data", payment.data, "--shard", "payment", "--yes", check=True).stdout
         payment.start()
         place_again(door)
         await_totals(door, 1, "payments")
