@@ -29,6 +29,11 @@ def page(node, mission):
     return next(iter(find(node, "mypages", "findByMissionId", missionId=mission).values()), {})
 
 
+def await_exchange_on_page(node, mission):
+    """The gift and the reward both follow the wallet, in either order."""
+    wait_until(lambda: (shown := page(node, mission))["giftId"] and shown["rewardStatus"] == "RewardExchanged", what="the page")
+
+
 def exchange(node, wallet, **options):
     return set_status(node, f"/wallets/{wallet}", "Exchanged", **options)
 
@@ -93,7 +98,7 @@ def test_an_exchange_hands_out_a_gift_and_the_reward_follows(node, customer):
     assert resource(answer, "wallet") == {"rewardId": wallet, "customerId": customer, "status": "Exchanged"}
     assert resource(node.get(f"/gifts/{wallet}"), "gift") == {"walletId": wallet, "status": "Exchanged."}
     wait_until(lambda: node.get(f"/rewards/{wallet}").json()["status"] == "RewardExchanged", what="RewardExchanged")
-    wait_until(lambda: page(node, wallet)["rewardStatus"] == "RewardExchanged", what="the page")
+    await_exchange_on_page(node, wallet)
     assert page(node, wallet) == {"customerId": customer, "missionId": wallet, "rewardId": wallet, "walletId": wallet, "giftId": wallet,
                                   "missionStatus": "Achieved", "rewardStatus": "RewardExchanged", "walletStatus": "Exchanged"}
 
@@ -220,7 +225,7 @@ def test_all_of_it_is_there_after_kill_9(make_node):
     fresh = make_node()
     mission = rewarded(fresh)
     exchange(fresh, mission)
-    wait_until(lambda: page(fresh, mission)["rewardStatus"] == "RewardExchanged", what="the page")
+    await_exchange_on_page(fresh, mission)
     paths = [f"/{c}/{mission}" for c in ("missions", "rewards", "wallets", "gifts", "mypages")]
     before, events = [fresh.get(p).json() for p in paths], all_events(fresh)
     fresh.kill9()
