@@ -263,7 +263,7 @@ class shard_recovery {
   }
 
   std::string choices() const {
-    auto known = "0 to " + std::to_string(count_ - 1);
+    auto known = count_ == 1 ? std::string("0") : "0 to " + std::to_string(count_ - 1);
     for (shard_id index = 0; index < system_.microservices.size(); ++index) known += ", " + microservice_name(system_, index);
     return known + (system_.microservices.empty() ? "" : ", coordination");
   }
