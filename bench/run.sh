@@ -9,8 +9,8 @@ set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.." && pwd)
 "$source_dir/tools/install-deps.sh" bench >&2
-# The Kafka row needs Java clients, and uses the tests' installation.
-if [[ $# -eq 0 || " $* " == *" kafka "* ]]; then
+# Two rows need Kafka's Java client, and use the tests' installation.
+if [[ $# -eq 0 || " $* " == *" kafka "* || " $* " == *" feed "* ]]; then
   "$source_dir/tools/install-deps.sh" all >&2
   "$source_dir/tests/tools/install.sh"
 fi

@@ -1,6 +1,8 @@
 """The processes that are measured: nodes of crema, and the bare server that they are measured against."""
 
 import contextlib
+import os
+import pathlib
 import shutil
 import socket
 import subprocess
@@ -12,6 +14,12 @@ import crema
 def processor_s(process):
     """Of all its threads, from the kernel's clock for the process (clock_getcpuclockid)."""
     return time.clock_gettime(~process.pid << 3 | 2)
+
+
+def disk_flushes(path):
+    """So far, of the whole disk."""
+    disk = path.stat().st_dev
+    return int(pathlib.Path(f"/sys/dev/block/{os.major(disk)}:{os.minor(disk)}/stat").read_text().split()[15])
 
 
 def listens(port):

@@ -1,7 +1,7 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
-from suite.rows import (backup, cluster, count, embedded, growth, isolation, kafka, microservices, post, ready, reconcile, recover,
-                        restore, rival, scale, transactions)
+from suite.rows import (backup, cluster, count, embedded, feed, growth, isolation, kafka, lone, microservices, post, ready, reconcile,
+                        recover, restore, rival, scale, transactions)
 
 ROWS = {
     "post": post.measure,
@@ -14,6 +14,8 @@ ROWS = {
     "failover": cluster.measure_failover,
     "scale": scale.measure,
     "microservices": microservices.measure,
+    "lone": lone.measure,
+    "feed": feed.measure,
     "transactions": transactions.measure,
     "backup": backup.measure,
     "restore": restore.measure,

@@ -1,29 +1,17 @@
 """The cafeteria as five microservices and a gateway, against one process."""
 
-import contextlib
 import pathlib
 import re
-import tempfile
 import time
 
 import crema
-from microservices import Microservices
 from suite.figures import Metric, RowResult, at_least, at_most
+from suite.layouts import split
 from suite.load import measure as run
 from suite.pairs import measure_in_turn, ratios
-from suite.servers import node
+from suite.servers import node, processor_s
 
 BACKLOG = 100_000
-
-
-@contextlib.contextmanager
-def split(bench):
-    with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
-        system = Microservices(directory, settings=bench.settings).start()
-        try:
-            yield system
-        finally:
-            system.end()
 
 
 def memory_mib(nodes, kind="Pss"):
@@ -64,6 +52,19 @@ def without_drink(bench):
             Metric("the sender's heap, whole backlog / half of it", "", [memory[-1] / memory[(len(memory) - 1) // 2]], at_most(1.1))]
 
 
+def against_before(bench):
+    def processor_time(system):
+        def side(number, seconds):
+            before = sum(processor_s(one.process) for one in system.running())
+            done = orders(system.gateway, connections=1)(number, seconds)
+            return (sum(processor_s(one.process) for one in system.running()) - before) / done.requests
+        return side
+
+    with split(bench, bench.before) as before, split(bench) as now:
+        rounds = measure_in_turn(bench, "microservices, before", processor_time(before), processor_time(now))
+    return [Metric("processor time of one client's order / before", "", [own / other for other, own in rounds], at_most(0.3))]
+
+
 def measure(bench):
     with node(bench.directory / "whole", bench.settings) as whole:
         idle_whole = memory_mib([whole])  # before other processes share its pages
@@ -74,10 +75,10 @@ def measure(bench):
             busy = measure_in_turn(bench, "microservices", orders(whole), orders(system.gateway))
             crema.books_balance(system.gateway)
     return RowResult("microservices", [
-        Metric("orders / one process", "", ratios(busy), at_least(0.4)),
+        Metric("orders / one process", "", ratios(busy), at_least(0.45)),
         Metric("orders", "/s", [own.per_second for _, own in busy]),
         Metric("one client's p50 / one process", "", [own.p50_ms / other.p50_ms for other, own in single], at_most(4)),
         Metric("one client's p50", "ms", [own.p50_ms for _, own in single]),
         Metric("idle memory / one process", "", [idle_split / idle_whole], at_most(4)),
         Metric("idle memory", "MiB", [idle_split]),
-        *without_drink(bench)])
+        *without_drink(bench), *(against_before(bench) if bench.before else [])])

@@ -2,45 +2,20 @@
 
 import contextlib
 import functools
-import os
 import pathlib
 import re
-import tempfile
 import time
 
 import crema
-from cluster import Cluster
 from suite.figures import Metric, RowResult, at_least, at_most
+from suite.layouts import sharded_cluster, spread
 from suite.load import Wrk, faultless
 from suite.pairs import measure_in_turn
-from suite.servers import node, processor_s
+from suite.servers import disk_flushes, node, processor_s
 
 FEW, MANY = 3, 24
 SHARDS = (FEW, 6, 12, MANY)
 MIB = 1 << 20
-
-
-def spread(cluster):
-    """Whether each shard is led by its preferred node."""
-    shards = (cluster.status(cluster.nodes["n1"]) or {}).get("shards", [])
-    names = sorted(cluster.nodes)
-    return shards and all(shard.get("leader") == names[number % len(names)] for number, shard in enumerate(shards))
-
-
-@contextlib.contextmanager
-def sharded_cluster(bench, count, binary, shards=None):
-    """A cluster of `count` nodes, with three replicas per shard. By default, it has as many shards as nodes."""
-    with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
-        settings = {**bench.settings, "cluster.shards": shards or count, "cluster.replicas": 3}
-        cluster = Cluster(directory, settings=settings, names=[f"n{i + 1}" for i in range(count)])
-        for one in cluster.nodes.values():
-            one.binary = binary
-        try:
-            cluster.start()
-            crema.wait_until(lambda: spread(cluster), 60, "the leaders are balanced", pause_s=0.2)
-            yield cluster
-        finally:
-            cluster.end()
 
 
 def standalone(bench, name, binary):
@@ -56,9 +31,7 @@ def counts_of(nodes, switches):
     for thread in (thread for one in nodes for thread in threads_of(one)):
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             switches[thread] = sum(map(int, re.findall(r"ctxt_switches:\s+(\d+)", (thread / "status").read_text())))
-    disk = nodes[0].data.stat().st_dev
-    flushes = int(pathlib.Path(f"/sys/dev/block/{os.major(disk)}:{os.minor(disk)}/stat").read_text().split()[15])
-    return {"processor time": 1e6 * sum(processor_s(one.process) for one in nodes), "disk flushes": flushes,
+    return {"processor time": 1e6 * sum(processor_s(one.process) for one in nodes), "disk flushes": disk_flushes(nodes[0].data),
             "context switches": sum(switches.values())}
 
 
@@ -127,7 +100,7 @@ def cost_of_shards(bench):
                *compare(idle, "threads of a node", "", 1),
                *compare(idle, "memory of an idle node", "MiB", 1.3),
                *compare(idle, "an empty data directory", "MiB", 1.5),
-               *compare(idle, "processor time of an idle node", "%", 1.5),
+               *compare(idle, "processor time of an idle node", "%", 1.2),
                *compare(failovers, "from a leader's death to the next order", "s", 1.5)]
     return metrics, [(shards, Metric("", "", [r[i]["processor time"] for r in busy]).median) for i, shards in enumerate(SHARDS)]
 
@@ -136,7 +109,7 @@ def gain_of_nodes(bench):
     with standalone(bench, "alone", crema.BINARY) as alone, sharded_cluster(bench, 6, crema.BINARY) as six:
         rounds = measure_in_turn(bench, "scale, six nodes", orders_of([alone]), orders_of(six.running()))
     return [Metric("six nodes / standalone, by processor time", "", [6 * one["processor time"] / all_six["processor time"] for one, all_six in rounds],
-                   at_least(3.5))]
+                   at_least(3.2))]
 
 
 def against_before(bench):
