@@ -244,6 +244,7 @@ void node::connect_partners(std::function<void(const std::string&)> give_up) {
       partner_shards::ports{given_.send_to_shard, given_.is_shard_down, std::move(give_up), greet, given_.awaits_confirmation});
   shared_->send_to_shard = std::bind_front(&partner_shards::send, &partners);
   journal_->extend_commits_by(std::bind_front(&partner_shards::add_to, &partners));
+  if (const auto end = journal_->durable(); end > 1) journal_->advance_to(end + journal_gap::uncommitted_max);
 }
 
 void node::stop() {
@@ -481,9 +482,16 @@ void node::submit(delivery_ptr d, milliseconds time_limit, response_handler on_a
   shared_->dispatcher.deliver(std::move(d));
 }
 
-void node::skip_to(std::uint64_t next_offset) {
-  if (!started_ || stopped_ || journal_->durable() >= next_offset || (shared_->partners && !shared_->partners->serves())) return;
-  journal_->append({.record = shared_->records.new_record({}), .not_before = next_offset - 1});
+// An empty journal promises nothing, so that its first record can have the sequence 1.
+void node::advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done) {
+  const auto running = answers_.enter();
+  if (!running || !runs()) return;
+  journal_->advance_to(sequence);
+  if (!shared_->partners->serves()) return;
+  if (const auto end = journal_->next_sequence(); sequence > end + (done && end == 1 ? 0 : journal_gap::uncommitted_max))
+    if (!journal_->append({.record = shared_->records.new_record({}), .deferrable = true})) return;
+  const journal_gap gap{journal_->next_sequence(), sequence};
+  if (done) journal_->when_durable(gap.first - 1, std::bind_front(std::move(done), gap));
 }
 
 void node::receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done) {

@@ -15,6 +15,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/guarded_clock.hpp"
+#include "actors/runtime/journal_gap.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/settings.hpp"
 #include "actors/stored_queries.hpp"
@@ -91,8 +92,9 @@ class node final : public shard_facade {
   void stop();
   /// Running backups fail promptly and leave no files. Call it before a shutdown waits for requests in flight.
   void cancel_backups() { backups_.cancel(); }
-  /// With several shards: advances to this offset with an empty record. Until then, readers of the merged event stream wait for this shard.
-  void skip_to(std::uint64_t next_offset);
+  /// With several shards: no later record gets a lower sequence. That takes a commit only beyond journal_gap::uncommitted_max.
+  /// `done`, if set, is called on any thread once no later leader can break that promise. It is not called if the node stops.
+  void advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done = {});
   /// Receives messages from another shard. For `done`, see `arriving` in actors/messaging/arrivals.hpp; it is called only for durable
   /// messages.
   void receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done);

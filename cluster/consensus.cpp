@@ -67,6 +67,8 @@ consensus::consensus(const consensus_options& o, const stored_replica& stored) :
 
 void consensus::tick() { crema_raft_tick(raft_.get()); }
 
+void consensus::skip_ticks(std::uint32_t ticks, std::uint32_t silence_max) { crema_raft_skip_ticks(raft_.get(), ticks, silence_max); }
+
 void consensus::defer_elections(bool yes) { crema_raft_defer_elections(raft_.get(), static_cast<std::uint8_t>(yes)); }
 
 heard consensus::step(std::string_view message) { return static_cast<heard>(crema_raft_step(raft_.get(), view(message))); }
@@ -121,7 +123,7 @@ std::uint64_t consensus::term_of(std::uint64_t index) const { return crema_raft_
 
 consensus_status consensus::status() const {
   const auto s = crema_raft_get_status(raft_.get());
-  return {s.term, s.leader, static_cast<role>(s.role), s.committed, s.last};
+  return {s.term, s.leader, static_cast<role>(s.role), s.committed, s.last, s.is_replicated != 0};
 }
 
 }  // namespace crema::cluster

@@ -102,6 +102,7 @@ struct consensus_status {
   replica_id leader = 0;  ///< as far as this replica knows
   role as = role::follower;
   std::uint64_t committed = 0, last = 0;  ///< indexes
+  bool is_replicated = false;             ///< this is the leader, and all members have its whole log
 };
 
 struct consensus_options {
@@ -134,6 +135,9 @@ class consensus {
   consensus(const consensus_options& options, const stored_replica& stored);
 
   void tick();
+  /// Lets ticks pass without a heartbeat or an election. Afterwards, a follower's leader or a leader's majority counts as silent for
+  /// `silence_max` ticks at most.
+  void skip_ticks(std::uint32_t ticks, std::uint32_t silence_max);
   /// If true, prefers other leaders. This replica still campaigns after several timeouts without a candidate: it may have the longest log.
   void defer_elections(bool yes);
   heard step(std::string_view message);

@@ -188,8 +188,17 @@ replica::~replica() {
 }
 
 void replica::tick() {
-  ticks_since_commit_ = consensus_->status().as == role::leader ? ticks_since_commit_ + 1 : 0;
+  pass_tick();
   consensus_->tick();
+}
+
+void replica::skip_ticks(std::uint32_t ticks, std::uint32_t silence_max) {
+  for (auto left = ticks; left > 0; --left) pass_tick();
+  consensus_->skip_ticks(ticks, silence_max);
+}
+
+void replica::pass_tick() {
+  ticks_since_commit_ = consensus_->status().as == role::leader ? ticks_since_commit_ + 1 : 0;
   if (is_damaged())
     retain_after(applied_);
   else if (retention_)

@@ -135,6 +135,8 @@ class replica {
   replica& operator=(const replica&) = delete;
 
   void tick();
+  /// As consensus::skip_ticks().
+  void skip_ticks(std::uint32_t ticks, std::uint32_t silence_max);
   /// The transfer of a snapshot has ended.
   void report_snapshot(replica_id to, bool arrived);
   /// `state`: the directory with the durable copy that the message offers; `snapshot`: its index from the message. If another copy has
@@ -228,6 +230,7 @@ class replica {
     std::set<replica_id> receivers;  // of transfers in progress
     std::uint64_t busy_ticks, quiet_ticks;
   };
+  void pass_tick();
   void age_retention();
   void end_retention();
   bool is_copy_of(const std::filesystem::path& state, std::uint64_t index) const;

@@ -89,7 +89,7 @@ void local_shards::level() {
     furthest = std::max(furthest, n.node().next_offset());
   }
   for (auto& n : nodes_)
-    for (n.node().skip_to(furthest); n.commit();) {}
+    for (n.skip_to(furthest); n.commit();) {}
 }
 
 }  // namespace crema::testing

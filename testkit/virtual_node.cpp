@@ -90,6 +90,12 @@ void virtual_node::pass_time(std::chrono::milliseconds d) {
   if (node_) coordinator().advance_time(d);
 }
 
+void virtual_node::skip_to(std::uint64_t next_offset) {
+  auto& s = shared();
+  if (node_->runs() && s.partners->serves() && s.journal.next_sequence() < next_offset)
+    s.journal.append({.record = s.records.new_record({}), .not_before = next_offset - 1});
+}
+
 void virtual_node::advance_without_disk(std::chrono::milliseconds d) {
   for (auto left = d; left.count() > 0; left -= std::chrono::milliseconds(1)) {
     pass_time(std::chrono::milliseconds(1));

@@ -86,6 +86,8 @@ class virtual_node {
   bool step();
   /// Advances time without running the work that becomes due.
   void pass_time(std::chrono::milliseconds d);
+  /// With several shards: advances the journal to this offset with an empty record.
+  void skip_to(std::uint64_t next_offset);
   /// Advances time for the actors, without commits.
   void advance_without_disk(std::chrono::milliseconds d);
   /// Advances time in small steps, and runs all work that becomes due.

@@ -12,7 +12,10 @@ namespace crema::actors {
 namespace {
 
 constexpr milliseconds count_every{200};
-constexpr milliseconds write_down_every{5000};  // a restart recounts the events since the last checkpoint
+// A restart recounts the records since the last checkpoint. A few are not worth a commit each time.
+constexpr milliseconds write_down_every{5000};
+constexpr std::uint64_t changes_worth_a_checkpoint = 10'000;
+constexpr int checkpoints_skipped_max = 11;
 constexpr milliseconds read_again_after{1000};
 constexpr int settlement_attempts_max = 50;  // one in each count_every
 constexpr auto books_reader = "The bookkeeper";
@@ -48,8 +51,12 @@ class bookkeeper : public base_actor {
                     will_exchange_ = false;
                     exchange();
                   },
-                  [this](write_down_now) { write_down(); }, [this](const settle_numbers& s) { settle({s}); },
-                  [this](const waiting_settlement& w) { settle(w); });
+                  [this](write_down_now) {
+                    will_write_ = false;
+                    const bool is_worth_it = shared_.books.changes() >= written_changes_ + changes_worth_a_checkpoint;
+                    is_worth_it || ++skipped_ > checkpoints_skipped_max ? write_down() : write_down_later();
+                  },
+                  [this](const settle_numbers& s) { settle({s}); }, [this](const waiting_settlement& w) { settle(w); });
   }
 
   void on_exit() override { shared_.journal.remove_listener(listener_); }
@@ -137,7 +144,7 @@ class bookkeeper : public base_actor {
   }
 
   void write_down() {
-    will_write_ = false;
+    skipped_ = 0;
     written_changes_ = shared_.books.changes();
     const auto books = shared_.books.checkpoint();
     append_request request{.deferrable = true};
@@ -147,7 +154,7 @@ class bookkeeper : public base_actor {
   }
 
   const bookkeeper_dependencies shared_;
-  int listener_ = 0;
+  int listener_ = 0, skipped_ = 0;
   std::uint64_t written_changes_;
   bool is_reading_ = true, will_write_ = false, will_exchange_ = false;
 };

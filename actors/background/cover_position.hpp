@@ -8,8 +8,8 @@
 
 namespace crema::actors {
 
-/// For a commit that stores a position in another shard's journal: makes this shard's journal reach that position. A backup ends where its
-/// furthest shard does, so it then has all that the commit has taken from the other one.
+/// For a commit that stores a position in another shard's journal: makes this shard's journal reach that position. So if the shards of a
+/// backup end at one sequence, each has all that another one has taken from it.
 inline void cover_position(append_request& commit, std::uint64_t position, journal& own, record_clock& records) {
   if (position <= own.next_sequence()) return;
   if (!commit.record) commit.record = records.new_record({});

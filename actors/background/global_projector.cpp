@@ -1,6 +1,7 @@
 #include "actors/background/global_projector.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -44,6 +45,7 @@ class global_projector : public base_actor {
                   },
                   [this](ask_sources) {
                     for (shard_id from = 0; rows_ && from < sources_.size(); ++from) {
+                      if (rows_->sources().is_ignored(from)) continue;
                       if (std::exchange(sources_[from].is_overdue, true)) rows_->sources().mark_silent(from);
                       fetch(from, false);
                     }
@@ -53,12 +55,7 @@ class global_projector : public base_actor {
                   });
   }
 
-  void on_exit() override {
-    rows_.reset();
-    auto status = shared_.status.get();
-    status.is_following = false;
-    shared_.status.set(std::move(status));
-  }
+  void on_exit() override { rows_.reset(); }
 
   const char* name() const override { return "crema.global_projector"; }
 
@@ -85,7 +82,8 @@ class global_projector : public base_actor {
       auto records = piece.decode_records(b.from, shared_.types_to_follow);
       for (auto& r : records) r = storage::reduced_for(view_, *r);
       merge.add(b.from, records, piece.next, piece.is_last() ? std::optional(piece.round) : std::nullopt);
-      from = {request_state::none, false, piece.end, from.first_end.value_or(piece.end)};
+      from = {piece.is_waiting ? request_state::waits_for_record : request_state::none, false, piece.end,
+              from.first_end.value_or(piece.end)};
     } catch (const decode_error& e) {
       from.is_overdue = true;
       return shared_.unreadable.report(reader_, b.from, e.what());
@@ -112,11 +110,12 @@ class global_projector : public base_actor {
   void fetch_as_needed() {
     const auto& merge = rows_->sources();
     for (shard_id from = 0; from < sources_.size(); ++from) {
+      if (merge.is_ignored(from)) continue;
       const auto& s = sources_[from];
       const bool needs_answer = !s.first_end || merge.awaits(from);
       if (needs_answer ? s.request != request_state::waits_for_answer
                        : s.request == request_state::none && merge.buffered(from) < buffered_records_min)
-        fetch(from, !needs_answer);
+        fetch(from, !needs_answer && merge.fetched(from) >= s.end);
     }
   }
 
@@ -128,7 +127,10 @@ class global_projector : public base_actor {
     if (!rows_) {
       rows_ =
           std::make_unique<storage::global_view>(view_, shared_.store, shared_.types, static_cast<std::uint64_t>(shared_.time.wall().ms));
-      sources_.assign(shared_.settings.place.shards, {});
+      const auto shards = shared_.settings.place.shards;
+      sources_.assign(shards, {});
+      for (shard_id from = 0; from < shards; ++from)
+        if (!storage::reads_shard(shared_.system, view_, {from, shards})) rows_->sources().ignore(from);
     }
     publish_status();
     const bool has_advanced = rows_->advance(merged_records_per_write);
@@ -175,6 +177,7 @@ class global_projector : public base_actor {
     bool is_filled = is_filling;
     state.done = state.total = 0;
     for (shard_id from = 0; from < sources_.size(); ++from) {
+      if (merge.is_ignored(from)) continue;
       is_filled = is_filled && sources_[from].first_end && merge.position(from) >= *sources_[from].first_end;
       state.done += merge.position(from) - 1;
       state.total += std::max(merge.position(from), sources_[from].end) - 1;
@@ -226,9 +229,10 @@ class global_projector : public base_actor {
 
   void publish_status() {
     const auto& merge = rows_->sources();
-    global_view_status status{{}, merge.deferred(), {}, true};
+    global_view_status status{{}, merge.deferred(), {}};
     for (shard_id from = 0; from < sources_.size(); ++from) {
-      status.behind += storage::journal_follower::lag(status.positions.emplace_back(merge.position(from)), sources_[from].end);
+      status.positions.push_back(merge.is_ignored(from) ? std::numeric_limits<std::uint64_t>::max() : merge.position(from));
+      status.behind += storage::journal_follower::lag(status.positions.back(), sources_[from].end);
       if (merge.is_silent(from)) status.silent.push_back(from);
     }
     if (status.silent.empty()) note_progress(status.positions);

@@ -20,15 +20,9 @@ namespace crema::actors {
 
 /// How far the committed rows have come.
 struct global_view_status {
-  std::vector<std::uint64_t> positions;  ///< by shard; empty: its projector has not begun
+  std::vector<std::uint64_t> positions;  ///< by shard; the highest number if it is not read. Empty: its projector has not begun
   std::uint64_t behind = 0;              ///< offsets of all shards, as far as these have told, and deferred records
   std::vector<shard_id> silent;          ///< shards that do not answer
-  bool is_following = false;             ///< its projector runs
-
-  /// Without a projector, only the growth of its own shard is known. `end`: of that journal.
-  std::uint64_t lag(shard_id own, std::uint64_t end) const noexcept {
-    return is_following ? behind : std::max(behind, storage::journal_follower::lag(positions.empty() ? 0 : positions[own], end));
-  }
 };
 
 struct global_projector_dependencies : shard_dependencies {

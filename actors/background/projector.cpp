@@ -211,7 +211,7 @@ class projector : public base_actor {
   // journal is idle or the projector is behind.
   void rest() {
     const bool has_enough = log_.offered() >= events_worth_a_write;
-    if (rounds_left_ > 0 && !has_enough && shared_.journal.depth() > 0) {
+    if (rounds_left_ > 0 && !has_enough && shared_.journal.linger().value_or(journal::bookkeeping_linger) < journal::bookkeeping_linger) {
       --rounds_left_;
       if (!shared_.journal.append_and_notify({.deferrable = true}, this, round_passed{})) quit();
       return;

@@ -257,7 +257,7 @@ class call_dispatcher : public base_actor {
     if (waiting_.empty()) return false;
     const auto& m = waiting_.front();
     if (m->ref.id.sequence >= shared_.journal.durable()) {
-      wait_for_disk();
+      wait_for_disk(m->ref.id.sequence);
       return false;
     }
     if (auto& next = calls_[m->ref]; next.phase() == call_phase::received && calls_.enter(next, message_groups::name_of(*m)))
@@ -288,9 +288,10 @@ class call_dispatcher : public base_actor {
   }
 
   // Only durable calls are sent. A customer may be waiting for a call, but not for a notification.
-  void wait_for_disk() {
-    if (waits_for_disk_) return;
-    waits_for_disk_ = shared_.journal.append_and_notify({.guard = guard_, .deferrable = !context_.service}, this, on_disk_now{}) != nullptr;
+  void wait_for_disk(std::uint64_t sequence) {
+    if (std::exchange(waits_for_disk_, true)) return;
+    if (context_.service) return shared_.journal.after_durable(this, on_disk_now{}, guard_);
+    shared_.journal.when_durable(sequence, [self = caf::actor_cast<caf::actor>(this)] { send_to(self, on_disk_now{}); });
   }
 
   void wake_at(std::int64_t due_ms) {

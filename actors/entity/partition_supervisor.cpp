@@ -30,7 +30,7 @@ namespace {
 
 constexpr std::size_t read_chunk = 256;   // entries dispatched between mailbox checks
 constexpr std::size_t stash_max = 10000;  // messages kept in memory while the lane is read from disk
-constexpr milliseconds sweep_every{500}, idle_sweep_every{10'000};
+constexpr milliseconds sweep_every{500}, idle_sweep_every{60'000};
 constexpr std::size_t pooled_max = 32;
 constexpr milliseconds unused_under_pressure{500};
 // While a context's own threads are behind, its further messages activate no aggregates, and its callers are refused.

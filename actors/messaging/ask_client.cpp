@@ -6,6 +6,7 @@
 #include <map>
 
 #include "actors/messaging/ask_message.hpp"
+#include "actors/messaging/ask_server.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
@@ -62,6 +63,7 @@ class ask_client : public base_actor {
 
   void on_exit() override {
     sent_.clear();
+    while (!awaited_votes_.empty()) end_vote(awaited_votes_.begin()->first, false);
     unsent_.clear();
     refused_for_now_.clear();
     shared_.open_circuits = 0;
@@ -78,6 +80,12 @@ class ask_client : public base_actor {
     std::string body;
     std::int64_t sent_ms = 0;
     std::uint64_t server = 0;  // the incarnation for which it was first sent
+  };
+  struct awaited_vote {
+    chain_ptr chain;
+    shard_id from = 0;
+    std::uint64_t server = 0;
+    std::int64_t sent_ms = 0, deadline_ms = 0;
   };
   struct partner_shard {
     ask_message queued;
@@ -212,7 +220,8 @@ class ask_client : public base_actor {
     std::vector<storage::chain_id> confirmed;
     for (auto& item : m.items) {
       shards_[b.from].server = item.server;
-      if (item.is == kind::reply) on_reply(item);
+      if (item.is == kind::reply || item.is == kind::retry) end_vote(item.ask, item.is == kind::reply);
+      if (item.is == kind::reply || item.is == kind::early_reply) on_reply(item);
       if (item.is == kind::retry) on_retry(item);
       if (item.is == kind::inquiry) on_inquiry(b.from, item);
       if (item.is == kind::committed) confirmed.push_back(item.chain);
@@ -235,8 +244,22 @@ class ask_client : public base_actor {
     } catch (const decode_error& e) {
       reply = {.refused = rejection::stopped("The '" + partner_of(ask) + "' runs another version: " + e.what() + ".")};
     }
+    if (item.is == kind::early_reply) {
+      ++ask->chain()->awaited_votes;
+      awaited_votes_.emplace(item.ask, awaited_vote{ask->chain(), ask.to(), open.mapped().server, open.mapped().sent_ms, ask->deadline_ms});
+      expect_answer(ask.to());
+    }
     shared_.transactions.add_stored_intents(*ask->chain(), intents);
     ask.answer(std::move(reply));
+  }
+
+  // Without the vote, the intents may be lost. The chain has gone on with them, so it must run again.
+  void end_vote(ask_id of, bool has_come) {
+    const auto ended = awaited_votes_.extract(of);
+    if (!ended) return;
+    auto& c = *ended.mapped().chain;
+    if (!has_come) c.must_repeat = true;
+    if (--c.awaited_votes == 0) send_to(shared_.directory.ask_server.get(), votes_have_come{});
   }
 
   // The chain runs again after the next look, so that a partner that is starting is not flooded.
@@ -271,8 +294,23 @@ class ask_client : public base_actor {
       if (now_ms - at->second.sent_ms >= resend_after.count()) transmit(at->first, at->second);
       ++at;
     }
+    look_at_votes(now_ms);
     send_unsent();
     arm();
+  }
+
+  // The server has taken the ask, so a repetition needs no body. It is answered by `retry` if the vote is lost.
+  void look_at_votes(std::int64_t now_ms) {
+    for (auto at = awaited_votes_.begin(); at != awaited_votes_.end();) {
+      auto& [id, vote] = *at++;
+      if (is_unreachable(vote.from) || now_ms >= vote.deadline_ms) {
+        end_vote(id, false);
+      } else if (now_ms - vote.sent_ms >= resend_after.count()) {
+        vote.sent_ms = now_ms;
+        queue(vote.from, {kind::ask, vote.chain->id, 0, id, vote.server});
+        expect_answer(vote.from);
+      }
+    }
   }
 
   void probe_if_silent(shard_id to, std::int64_t now_ms) {
@@ -304,7 +342,8 @@ class ask_client : public base_actor {
   // Obsolete timers are not cancelled, since firing them is harmless.
   void arm() {
     const auto now_ms = shared_.time.steady_ms();
-    auto next_ms = sent_.empty() && unsent_.empty() && refused_for_now_.empty() ? never_armed : now_ms + look_at_open_asks_every.count();
+    const bool is_idle = sent_.empty() && unsent_.empty() && refused_for_now_.empty() && awaited_votes_.empty();
+    auto next_ms = is_idle ? never_armed : now_ms + look_at_open_asks_every.count();
     for (const auto& shard : shards_) next_ms = std::min(next_ms, shard.probe_at_ms.value_or(never_armed));
     if (armed_for_ms_ <= next_ms) return;
     armed_for_ms_ = next_ms;
@@ -344,6 +383,7 @@ class ask_client : public base_actor {
   std::uint64_t epoch_ = 0, last_number_ = 0;
   std::list<open_ask> unsent_, refused_for_now_;
   std::map<ask_id, open_ask> sent_;
+  std::map<ask_id, awaited_vote> awaited_votes_;
   std::int64_t armed_for_ms_ = never_armed;
   std::uint64_t resends_before_ = shared_.journal.durable();  // later verdicts have not waited long
   bool will_flush_ = false, will_resend_ = false;

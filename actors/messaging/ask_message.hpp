@@ -23,14 +23,15 @@ struct ask_message {
   static constexpr stored_id to_server{stored_id_count + 2}, to_client{stored_id_count + 3};
 
   enum class kind : std::uint8_t {
-    ask = 1,        ///< `number`: the milliseconds that are left
-    abort = 2,      ///< of `chain`
-    probe = 3,      ///< the server sends it back
-    reply = 4,      ///< to `ask`
-    retry = 5,      ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
-    inquiry = 6,    ///< `chain` has not ended here. `number`: its conflicts
-    commit = 7,     ///< of `chain`. `number`: the sequence of its root's record
-    committed = 8,  ///< the server has durably recorded the steps of `chain`
+    ask = 1,          ///< `number`: the milliseconds that are left
+    abort = 2,        ///< of `chain`
+    probe = 3,        ///< the server sends it back
+    reply = 4,        ///< to `ask`
+    retry = 5,        ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
+    inquiry = 6,      ///< `chain` has not ended here. `number`: its conflicts
+    commit = 7,       ///< of `chain`. `number`: the sequence of its root's record
+    committed = 8,    ///< the server has durably recorded the steps of `chain`
+    early_reply = 9,  ///< to a nested `ask`, before the intents are durable. It is no vote: the reply follows
   };
   struct item {
     kind is = kind::probe;

@@ -1,7 +1,10 @@
 #include "actors/messaging/ask_server.hpp"
 
+#include <algorithm>
 #include <list>
 #include <map>
+#include <memory>
+#include <mutex>
 #include <set>
 #include <utility>
 
@@ -15,21 +18,86 @@ namespace {
 constexpr milliseconds inquire_every{200};  // and about the chains that have been here for longer
 
 struct await_commit {};
-struct reply_barrier {
-  std::uint64_t number = 0;
-};
 struct inquire_now {};
+
+using items_by_shard = std::map<shard_id, ask_message>;
+
+// The replies that wait for a commit. The journal's thread sends them, which saves a hand-over. Thread-safe.
+class waiting_replies {
+ public:
+  struct reply {
+    shard_id to = 0;
+    ask_message::item item;
+    chain_ptr chain = {};        // it waits for the votes of that chain, too
+    std::uint64_t sequence = 0;  // it may leave once this record is durable; 0: only after its barrier
+    std::uint64_t barrier = 0;
+  };
+
+  explicit waiting_replies(const ask_server_dependencies& shared)
+      : shared_(shared), incarnation_(storage::checksum(shared.settings.random_token(), 0) | 1U) {}
+
+  std::uint64_t incarnation() const noexcept { return incarnation_; }
+  void begin(shard_id from, ask_id ask) {
+    const std::lock_guard lock(mutex_);
+    in_progress_.emplace(from, ask);
+  }
+  bool is_in_progress(shard_id from, ask_id ask) const {
+    const std::lock_guard lock(mutex_);
+    return in_progress_.contains({from, ask});
+  }
+  void add(reply r) {
+    const std::lock_guard lock(mutex_);
+    replies_.push_back(std::move(r));
+  }
+
+  // An intent is often durable a commit earlier than the barrier behind its reply. It sends under the lock, so no `retry` to a repeated
+  // ask overtakes the reply.
+  void send_durable(std::uint64_t passed_barrier = 0) {
+    items_by_shard all;
+    const std::lock_guard lock(mutex_);
+    passed_barrier_ = std::max(passed_barrier_, passed_barrier);
+    replies_.remove_if([&, durable = shared_.journal.durable()](reply& r) {
+      if (r.barrier > passed_barrier_ && (r.sequence == 0 || r.sequence >= durable)) return false;
+      if (r.chain && r.chain->awaited_votes > 0) return false;
+      if (r.chain && r.chain->must_repeat) r.item = {ask_message::kind::retry, r.item.chain, 0, r.item.ask};
+      in_progress_.erase({r.to, r.item.ask});
+      all[r.to].items.push_back(std::move(r.item));
+      return true;
+    });
+    send(all);
+  }
+
+  void send(items_by_shard& all) const {
+    for (auto& [to, m] : all) {
+      m.next_sequence = shared_.journal.durable();
+      for (auto& item : m.items) item.server = incarnation_;
+      shared_.send_to_shard({shared_.settings.place.shard, to, ask_message::to_client, {}, m.encode()});
+    }
+  }
+
+ private:
+  const ask_server_dependencies shared_;
+  const std::uint64_t incarnation_;
+  mutable std::mutex mutex_;
+  std::set<std::pair<shard_id, ask_id>> in_progress_;  // the asks that were taken, until their replies have left
+  std::list<reply> replies_;
+  std::uint64_t passed_barrier_ = 0;
+};
 
 class ask_server : public base_actor {
  public:
-  ask_server(caf::actor_config& cfg, const ask_server_dependencies& shared)
-      : base_actor(cfg), shared_(shared), incarnation_(storage::checksum(shared.settings.random_token(), 0) | 1U) {}
+  ask_server(caf::actor_config& cfg, const ask_server_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
     inquire_later();
     return handle([this](const message_batch& b) { receive(b); }, [this](const ask_reply_ptr& r) { on_reply(*r); },
-                  [this](await_commit) { shared_.journal.after_durable(this, reply_barrier{next_barrier_++}); },
-                  [this](reply_barrier m) { send_durable_replies(m.number); }, [this](const chain_has_conflict& m) { inquire({m.which}); },
+                  [this](await_commit) {
+                    is_barrier_due_ = false;
+                    shared_.journal.append({.on_durable = {std::bind_front(&waiting_replies::send_durable, replies_, next_barrier_++)}});
+                    replies_->send(early_replies_);
+                    early_replies_.clear();
+                  },
+                  [this](votes_have_come) { replies_->send_durable(); }, [this](const chain_has_conflict& m) { inquire({m.which}); },
                   [this](inquire_now) {
                     will_inquire_ = false;
                     auto all = shared_.transactions.joined_chains();
@@ -43,19 +111,12 @@ class ask_server : public base_actor {
 
  private:
   using kind = ask_message::kind;
-  using items_by_shard = std::map<shard_id, ask_message>;
 
   struct taken_ask {
     shard_id from = 0;
     ask_id id;
     chain_ptr chain;
     std::uint16_t context = 0;
-  };
-  struct waiting_reply {
-    shard_id to = 0;
-    ask_message::item item;
-    std::uint64_t sequence = 0;  // it may leave once this record is durable; 0: only after its barrier
-    std::uint64_t barrier = 0;
   };
 
   void receive(const message_batch& b) try {
@@ -68,19 +129,19 @@ class ask_server : public base_actor {
       if (item.is == kind::abort) shared_.transactions.carry_out(item.chain, std::nullopt);
       if (item.is == kind::commit) commit(item);
     }
-    send(at_once);
+    replies_->send(at_once);
   } catch (const decode_error& e) {
     telemetry::log(telemetry::level::error, "cannot read asks from another shard", {{"shard", std::to_string(b.from)}, {"why", e.what()}});
   }
 
   // An ask is carried out once at most. One at or below the mark, or for another incarnation, may have been taken before.
   void take_ask(shard_id from, const ask_message::item& item, items_by_shard& at_once) {
-    if (in_progress_.contains({from, item.ask})) return;
+    if (replies_->is_in_progress(from, item.ask)) return;
     auto& mark = marks_[from];
     const auto answer = [&](kind is, std::string body = {}) {
       at_once[from].items.push_back({is, item.chain, mark.epoch, item.ask, 0, std::move(body)});
     };
-    if (item.server != incarnation_ || item.ask <= mark) return answer(kind::retry);
+    if (item.server != replies_->incarnation() || item.ask <= mark) return answer(kind::retry);
     mark = item.ask;
 
     auto d = std::make_shared<delivery>(shared_.dispatcher, delivery::ask{this, ++last_number_});
@@ -97,7 +158,7 @@ class ask_server : public base_actor {
     inquire_later();
     d->deadline_ms = shared_.time.steady_ms() + static_cast<std::int64_t>(item.number);
     d->acknowledged = false;
-    in_progress_.emplace(from, item.ask);
+    replies_->begin(from, item.ask);
     asked_.emplace(ask.number, taken_ask{from, item.ask, ask.chain, d->to.context});
     if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get()) return send_to(bulkhead, std::move(d));
     shared_.dispatcher.deliver(std::move(d));
@@ -114,34 +175,27 @@ class ask_server : public base_actor {
     const bool must_repeat = is_starting || chain->must_repeat;
     const auto stored =
         shared_.transactions.leave(*chain, reply.refused ? std::nullopt : std::optional(storage::record_ref{from, id.epoch}));
-    if (must_repeat || !stored) return reply_when_durable(from, {kind::retry, chain->id, 0, id});
-    reply_when_durable(from, {kind::reply, chain->id, 0, id, 0, encoded(reply, stored->all)}, stored->last_appended);
+    if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, chain->id, 0, id}});
+    auto body = encoded(reply, stored->all);
+    // An asker that is not the root stores an intent of its own, so the two syncs can overlap. A vote that another shard awaits never waits
+    // for a vote itself, or two shards could wait for each other.
+    const bool is_early = stored->last_appended != 0 && from != chain->id.shard && chain->awaited_votes == 0 && !chain->must_repeat;
+    if (is_early) early_replies_[from].items.push_back({kind::early_reply, chain->id, 0, id, 0, body});
+    reply_when_durable({from, {kind::reply, chain->id, 0, id, 0, std::move(body)}, is_early ? nullptr : chain, stored->last_appended});
   }
 
   // Its root sends the verdict again until it is confirmed.
   void commit(const ask_message::item& item) try {
     if (shared_.transactions.carry_out(item.chain, storage::record_ref{item.chain.shard, item.number}))
-      reply_when_durable(item.chain.shard, {kind::committed, item.chain});
+      reply_when_durable({item.chain.shard, {kind::committed, item.chain}});
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a step of a committed chain cannot be recorded, and is retried", {{"error", e.what()}});
   }
 
-  void reply_when_durable(shard_id to, ask_message::item item, std::uint64_t sequence = 0) {
-    if (replies_.empty() || replies_.back().barrier != next_barrier_) send_to(this, await_commit{});
-    replies_.push_back({to, std::move(item), sequence, next_barrier_});
-  }
-
-  // An intent is often durable a commit earlier than the barrier behind its reply.
-  void send_durable_replies(std::uint64_t barrier) {
-    const auto durable = shared_.journal.durable();
-    items_by_shard all;
-    replies_.remove_if([&](waiting_reply& r) {
-      if (r.barrier > barrier && (r.sequence == 0 || r.sequence >= durable)) return false;
-      in_progress_.erase({r.to, r.item.ask});
-      all[r.to].items.push_back(std::move(r.item));
-      return true;
-    });
-    send(all);
+  void reply_when_durable(waiting_replies::reply r) {
+    if (!std::exchange(is_barrier_due_, true)) send_to(this, await_commit{});
+    r.barrier = next_barrier_;
+    replies_->add(std::move(r));
   }
 
   std::string encoded(const ask_reply& reply, const std::set<storage::record_ref>& intents) const try {
@@ -154,30 +208,21 @@ class ask_server : public base_actor {
   void inquire(const std::vector<chain_ptr>& chains) const {
     items_by_shard all;
     for (const auto& c : chains) all[c->id.shard].items.push_back({kind::inquiry, c->id, c->conflicts});
-    send(all);
+    replies_->send(all);
   }
 
   void inquire_later() {
     if (!std::exchange(will_inquire_, true)) send_after(this, inquire_every, inquire_now{});
   }
 
-  void send(items_by_shard& all) const {
-    for (auto& [to, m] : all) {
-      m.next_sequence = shared_.journal.durable();
-      for (auto& item : m.items) item.server = incarnation_;
-      shared_.send_to_shard({shared_.settings.place.shard, to, ask_message::to_client, {}, m.encode()});
-    }
-  }
-
   const ask_server_dependencies shared_;
-  const std::uint64_t incarnation_;
+  const std::shared_ptr<waiting_replies> replies_ = std::make_shared<waiting_replies>(shared_);
   std::map<shard_id, ask_id> marks_;  // the highest ask taken
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, taken_ask> asked_;
-  std::set<std::pair<shard_id, ask_id>> in_progress_;  // likewise, and until their replies have left
-  std::list<waiting_reply> replies_;
-  std::uint64_t next_barrier_ = 0;
-  bool will_inquire_ = false;
+  items_by_shard early_replies_;  // they leave together, when the barrier is appended
+  std::uint64_t next_barrier_ = 1;
+  bool is_barrier_due_ = false, will_inquire_ = false;
 };
 
 }  // namespace

@@ -13,6 +13,9 @@
 
 namespace crema::actors {
 
+/// To the ask server: a chain awaits no vote any more.
+struct votes_have_come {};
+
 struct ask_server_dependencies : shard_dependencies {
   const std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;

@@ -1,5 +1,5 @@
 // Sends pieces of this shard's journal to the views and books of any shard that ask for them. It writes nothing, and remembers only the
-// requests that wait for a new record.
+// requests that wait for an event of their view.
 #pragma once
 
 #include <functional>

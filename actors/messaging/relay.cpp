@@ -1,5 +1,6 @@
 #include "actors/messaging/relay.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -32,17 +33,22 @@ class relay : public base_actor {
   caf::behavior make_behavior() override {
     // Register before the barrier, so that later messages have a receiver.
     shared_.directory.relay(guard_.where).set(caf::actor_cast<caf::actor>(this));
-    wait_for_disk();
-    return handle([this](relay_wakeup) { wait_for_disk(); },
-                  [this](lane_is_on_disk) {
-                    waits_for_disk_ = false;
-                    if (std::exchange(has_more_, false)) wait_for_disk();
-                    send_next();
-                  },
-                  [this](const batch_receipt& r) { receive_receipt(r); },
-                  [this](const look_for_receipt& m) {
-                    if (under_way_ && under_way_->what.last == m.of) send_now();
-                  });
+    // After the barrier, messages that a predecessor consumed are also gone from disk.
+    if (!shared_.journal.append_and_notify({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
+    return handle(
+        [this](relay_wakeup m) {
+          recorded_in_ = std::max(recorded_in_, m.sequence);
+          wait_for_disk();
+        },
+        [this](lane_is_on_disk) {
+          waits_for_disk_ = false;
+          wait_for_disk();
+          send_next();
+        },
+        [this](const batch_receipt& r) { receive_receipt(r); },
+        [this](const look_for_receipt& m) {
+          if (under_way_ && under_way_->what.last == m.of) send_now();
+        });
   }
 
   const char* name() const override { return "crema.relay"; }
@@ -53,11 +59,11 @@ class relay : public base_actor {
     std::vector<storage::outbox_ref> refs;
   };
 
-  // Only durable messages are sent. After the barrier, messages that a predecessor consumed are also gone from disk.
+  // Only durable messages are sent.
   void wait_for_disk() {
-    has_more_ = waits_for_disk_;
-    if (std::exchange(waits_for_disk_, true)) return;
-    if (!shared_.journal.append_and_notify({.guard = guard_, .deferrable = true}, this, lane_is_on_disk{})) quit();
+    if (recorded_in_ == 0 || std::exchange(waits_for_disk_, true)) return;
+    shared_.journal.when_durable(std::exchange(recorded_in_, 0),
+                                 [self = caf::actor_cast<caf::actor>(this)] { send_to(self, lane_is_on_disk{}); });
   }
 
   void send_next() {
@@ -92,7 +98,9 @@ class relay : public base_actor {
     if (!under_way_ || r.last != under_way_->what.last) return;  // a duplicate receipt for a resent batch
     const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
     consumption->consumed = std::move(under_way_->refs);
-    if (!shared_.journal.append({.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true})) return quit();
+    if (!shared_.journal.append(
+            {.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true, .is_bookkeeping = true}))
+      return quit();
     taken_ = r.last;
     under_way_.reset();
     send_next();
@@ -103,7 +111,8 @@ class relay : public base_actor {
   const shard_id to_;
   storage::message_id taken_;  // the last one that the other shard has
   std::optional<sent> under_way_;
-  bool waits_for_disk_ = false, has_more_ = false;
+  std::uint64_t recorded_in_ = 0;  // the last record with a message, unless it is awaited
+  bool waits_for_disk_ = true;
 };
 
 }  // namespace

@@ -166,7 +166,10 @@ std::optional<journal_request> counted_books::receive(shard_id from, const journ
   p.position = piece.next;
   p.has_more = !piece.is_last();
   p.unanswered = 0;
-  return p.has_more ? std::optional(request_for(p)) : std::nullopt;
+  if (!p.has_more && records.empty()) return std::nullopt;
+  auto next = request_for(p);
+  next.waits = !p.has_more;  // it only confirms: the source tells when it has further amounts
+  return next;
 }
 
 // Requires mutex_.
@@ -196,6 +199,7 @@ std::optional<journal_piece> counted_books::serve(shard_id to, const journal_req
   if (has_same_books && log_.is_behind()) return std::nullopt;
   journal_piece piece{request.reader, request.position, request.round};
   if (to < peers_.size()) peers_[to].confirmed = std::max(peers_[to].confirmed, request.position);  // a request may be late
+  if (request.waits) return std::nullopt;
   if (has_same_books && request.position >= peers_[to].owed_before) {
     piece.next = piece.end = std::max(request.position, log_.position());
     return piece;

@@ -47,9 +47,10 @@ class counted_books {
   };
   shard_id peers() const noexcept { return static_cast<shard_id>(peers_.size()); }
   exchange next_exchange(shard_id with);
-  /// Returns the next request if the source has more. Throws decode_error.
+  /// Returns the next request, or the confirmation of the last piece. Throws decode_error.
   std::optional<journal_request> receive(shard_id from, const journal_piece& piece);
-  /// The records with amounts for another shard. Nothing while this one is counting its own journal. Throws storage_error or decode_error.
+  /// The records with amounts for another shard. Nothing for a request that waits, or while this shard is counting its own journal.
+  /// Throws storage_error or decode_error.
   std::optional<journal_piece> serve(shard_id to, const journal_request& request);
 
   struct book {

@@ -27,7 +27,8 @@ journal::journal(storage::store& store, const system_declaration& system, const 
       batch_records_(metrics.make_histogram("crema_journal_batch_records", "Steps written by one commit",
                                             {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000})),
       commit_seconds_(
-          metrics.make_histogram("crema_journal_commit_seconds", "Commit duration, including the sync", telemetry::latency_bounds())) {}
+          metrics.make_histogram("crema_journal_commit_seconds", "Commit duration, including the sync", telemetry::latency_bounds())),
+      events_(metrics.make_counter("crema_journal_events_total", "Events committed")) {}
 
 journal::~journal() { stop(); }
 
@@ -95,10 +96,37 @@ bool journal::enqueue(append_request& request) {
   for (auto& tell : request.on_durable) queue_.waiters.push_back({queue_.steps.size(), std::move(tell), request.deferrable});
   queue_.steps.push_back(std::move(request.derived));
   depth_.store(queue_.steps.size(), std::memory_order_relaxed);
-  const bool first = !std::exchange(waits_, true), was_urgent = urgent_;
-  urgent_ = urgent_ || !request.deferrable || queue_.steps.size() >= undivided;
-  if (first) defer_until_ = std::chrono::steady_clock::now() + settings_.linger;
-  return (first || urgent_ != was_urgent) && std::exchange(sleeps_, false);
+  if (!request.deferrable || queue_.steps.size() >= undivided) return hasten(urgency::urgent);
+  return hasten(request.is_bookkeeping ? urgency::bookkeeping : urgency::deferrable);
+}
+
+milliseconds journal::linger_of(urgency u) const noexcept {
+  return u == urgency::urgent ? milliseconds(0) : u == urgency::deferrable ? settings_.linger : bookkeeping_linger;
+}
+
+bool journal::hasten(urgency u) {
+  if (u <= urgency_) return false;
+  if (u != urgency::urgent) {
+    const auto until = std::chrono::steady_clock::now() + linger_of(u);
+    defer_until_ = urgency_ == urgency::none ? until : std::min(defer_until_, until);
+  }
+  urgency_ = u;
+  return std::exchange(sleeps_, false);
+}
+
+std::optional<milliseconds> journal::linger() {
+  const std::lock_guard lock(mutex_);
+  return queue_.steps.empty() ? std::nullopt : std::optional(linger_of(urgency_));
+}
+
+void journal::when_durable(std::uint64_t sequence, durable_callback tell) {
+  std::unique_lock lock(mutex_);
+  if (sequence < durable()) return lock.unlock(), tell();
+  if (is_refused({})) return;
+  durable_waiters_.push_back({sequence, std::move(tell)});
+  const bool wake = sequence >= first_queued_ && hasten(urgency::deferrable);
+  lock.unlock();
+  if (wake) wake_();
 }
 
 void journal::advance_to(std::uint64_t sequence) {
@@ -174,7 +202,8 @@ process::instant journal::take_batch() {
     if (is_drained_) drained_.notify_one();
     return process::event_loop::when_woken;
   }
-  if (!urgent_ && !stopping_ && now < defer_until_ && (rounds_ == nullptr || !rounds_->includes(member_))) return defer_until_;
+  if (urgency_ != urgency::urgent && !stopping_ && now < defer_until_ && (rounds_ == nullptr || !rounds_->includes(member_)))
+    return defer_until_;
   sleeps_ = false;
   if (!gathers_until_) gathers_until_ = now + settings_.batch_wait;
   if (!stopping_ && now < *gathers_until_) return *gathers_until_;
@@ -200,7 +229,8 @@ journal::batch journal::take_queue() {
              queue_.waiters);
   for (auto& w : queue_.waiters) w.step -= room;
   depth_.store(queue_.steps.size(), std::memory_order_relaxed);
-  waits_ = urgent_ = !queue_.steps.empty();
+  urgency_ = queue_.steps.empty() ? urgency::none : urgency::urgent;
+  first_queued_ = next_sequence_;
   return taken;
 }
 
@@ -251,8 +281,10 @@ bool journal::advance_commit(const storage::waker& wake) {
 void journal::drop_queue() {
   commit_.reset();
   batch dropped;  // declared before the lock, so destroyed after it: their destructors may want to append
+  std::vector<durable_waiter> waiters;
   const std::lock_guard lock(mutex_);
   std::swap(dropped, queue_);
+  waiters.swap(durable_waiters_);
   depth_.store(0, std::memory_order_relaxed);
 }
 
@@ -275,8 +307,10 @@ void journal::answer(batch b) {
   auto done = std::make_shared<committed_batch>();
   done->previous = durable_.load();
   done->records.reserve(b.steps.size());
+  std::size_t events = 0;
   for (auto& s : b.steps)
-    if (s.record) done->records.push_back(std::move(s.record));
+    if (s.record) events += done->records.emplace_back(std::move(s.record))->events.size();
+  events_.add(static_cast<double>(events));
   done->next = done->records.empty() ? done->previous : done->records.back()->sequence + done->records.back()->width();
   assert_that(done->records.empty() || done->records.front()->sequence >= done->previous, "records become durable in order");
   durable_.store(done->next, std::memory_order_release);
@@ -286,12 +320,21 @@ void journal::answer(batch b) {
   unpublished_ = std::move(done);
 }
 
+std::vector<journal::durable_waiter> journal::take_durable_waiters() {
+  const std::lock_guard lock(mutex_);
+  const auto due = std::ranges::stable_partition(durable_waiters_, [end = durable()](const auto& w) { return w.sequence >= end; });
+  std::vector taken(std::make_move_iterator(due.begin()), std::make_move_iterator(due.end()));
+  durable_waiters_.erase(due.begin(), due.end());
+  return taken;
+}
+
 void journal::publish() {
   const committed_batch_ptr done = std::exchange(unpublished_, nullptr);
   if (!done) return;
   for (const auto& w : std::exchange(unanswered_, {}))
     if (w.deferrable) w.tell();
   if (done->records.empty()) return;
+  for (const auto& w : take_durable_waiters()) w.tell();
   const std::lock_guard lock(listeners_mutex_);
   for (const auto& [id, tell] : listeners_) tell(done);
 }

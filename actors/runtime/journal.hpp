@@ -46,7 +46,8 @@ struct append_request {
   storage::commit_item derived = {};                     ///< rows, indexes and meta; record and body are filled in here
   std::vector<durable_callback> on_durable = {};         ///< run on the journal's thread once all of this is durable; must not block
   std::uint64_t not_before = 0;                          ///< the minimum sequence of the record
-  bool deferrable = false;  ///< no caller waits, so it may wait briefly for an urgent commit; its callbacks run last
+  bool deferrable = false;      ///< no caller waits, so it may wait briefly for an urgent commit; its callbacks run last
+  bool is_bookkeeping = false;  ///< it is deferrable, and nothing follows from it, so it may wait for journal::bookkeeping_linger
 };
 
 using storage::committed_batch;
@@ -54,6 +55,8 @@ using storage::committed_batch_ptr;
 
 class journal {
  public:
+  static constexpr milliseconds bookkeeping_linger{250};
+
   journal(storage::store& store, const system_declaration& system, const runtime_settings& settings, const clock& time,
           telemetry::metrics& metrics);
   ~journal();
@@ -78,6 +81,9 @@ class journal {
   void after_durable(caf::event_based_actor* receiver, Message message, std::optional<fence> guard = {}) {
     append_and_notify({.guard = guard}, receiver, std::move(message));
   }
+  /// Calls `tell` once the appended record with this sequence is durable: at once, or as a deferrable step's callback. Unlike a barrier,
+  /// it waits for no later step, and does not confirm the leadership.
+  void when_durable(std::uint64_t sequence, durable_callback tell);
 
   /// No later record gets a lower sequence. With several shards, this keeps effects behind their causes in the merged event stream.
   void advance_to(std::uint64_t sequence);
@@ -90,6 +96,8 @@ class journal {
 
   std::uint64_t durable() const noexcept { return durable_.load(std::memory_order_acquire); }  ///< next sequence not yet durable
   std::size_t depth() const noexcept { return depth_.load(std::memory_order_relaxed); }
+  /// How long the queued steps may wait for others; nothing if there are none.
+  std::optional<milliseconds> linger();
   bool failed() const noexcept { return failed_.load(); }
   /// How long the commit in progress has taken so far; 0 if there is none.
   std::chrono::microseconds commit_age() const noexcept;
@@ -134,14 +142,22 @@ class journal {
     std::ptrdiff_t changing = 0;                         // steps
     bool has_begun = false;
   };
-  bool is_refused(const std::optional<fence>& guard) const;  ///< under the lock, like the next two
+  enum class urgency : std::uint8_t { none, bookkeeping, deferrable, urgent };
+  struct durable_waiter {
+    std::uint64_t sequence;
+    durable_callback tell;
+  };
+  bool is_refused(const std::optional<fence>& guard) const;  ///< under the lock, like the next four
   void link(std::span<append_request* const> requests) const;
-  bool enqueue(append_request& request);  ///< returns whether the loop must be woken
+  milliseconds linger_of(urgency u) const noexcept;
+  bool enqueue(append_request& request);  ///< returns whether the loop must be woken, like the next
+  bool hasten(urgency u);
   process::instant step();
   process::instant take_batch();
   batch take_queue();  ///< under the lock
   bool advance_commit(const storage::waker& wake);
   void answer(batch b);
+  std::vector<durable_waiter> take_durable_waiters();
   void publish();
   void fail(const std::exception& why);
 
@@ -152,10 +168,12 @@ class journal {
   std::condition_variable drained_;
   batch queue_;
   bool sleeps_ = false;                                // the loop waits for steps
-  bool waits_ = false, urgent_ = false;                // steps are queued; one of them is urgent, or there are many
+  urgency urgency_ = urgency::none;                    // the highest among the queued steps. Many of them are urgent together
   std::chrono::steady_clock::time_point defer_until_;  // applies while no step is urgent
   boost::unordered_flat_map<storage::lane, std::uint64_t> epochs_;
   std::uint64_t next_sequence_, floor_ = 0;
+  std::uint64_t first_queued_ = next_sequence_;  // if the queue is not urgent, its records have this sequence or a higher one
+  std::vector<durable_waiter> durable_waiters_;
   bool stopping_ = false, is_drained_ = false;
   std::atomic<std::size_t> depth_{0};
   static constexpr std::int64_t no_commit = INT64_MAX;
@@ -169,6 +187,7 @@ class journal {
   std::map<int, listener> listeners_;
   int next_listener_ = 0;
   telemetry::histogram batch_records_, commit_seconds_;
+  telemetry::counter events_;
 
   // Of the loop
   std::optional<commit> commit_;

@@ -38,12 +38,19 @@ std::string journal_piece::encode() const {
   wire::writer out;
   for (const auto n : {static_cast<std::uint64_t>(reader), position, round, next, end}) out.varint(n);
   out.bytes(records);
+  out.byte(is_waiting);
   return out.str();
 }
 
 journal_piece journal_piece::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  return {static_cast<journal_reader_id>(in.varint()), in.varint(), in.varint(), in.varint(), in.varint(), std::string(in.bytes())};
+  return {static_cast<journal_reader_id>(in.varint()),
+          in.varint(),
+          in.varint(),
+          in.varint(),
+          in.varint(),
+          std::string(in.bytes()),
+          in.byte() != 0};
 }
 
 }  // namespace crema::actors

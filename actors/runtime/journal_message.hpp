@@ -22,7 +22,7 @@ struct journal_request {
   std::uint64_t position = 0;
   std::uint64_t round = 0;   ///< comes back with the piece
   std::uint64_t digest = 0;  ///< of the reader's books. If the source has the same, it leaves out the records without an amount for them
-  bool waits = false;        ///< if there is no record yet, the piece comes when there is one
+  bool waits = false;        ///< the piece comes only once there is an event for the reader
 
   std::string encode() const;
   /// Throws decode_error.
@@ -38,6 +38,7 @@ struct journal_piece {
   std::uint64_t next = 0;  ///< where the following piece begins
   std::uint64_t end = 0;   ///< of the source's journal
   std::string records{};
+  bool is_waiting = false;  ///< the source goes on as if it had got a request that waits at `next`
 
   /// The reader has read records that the source has lost, and must begin again.
   bool reports_loss() const noexcept { return position != 0 && next == 0; }

@@ -144,7 +144,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
 
 void message_dispatcher::dispatch(const storage::stored_message& m) {
   ++(m.due_ms > 0 ? shared_.contexts[m.to.context].timers : waiting_in(m.ref.where));
-  if (storage::destination_shard(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), relay_wakeup{});
+  if (storage::destination_shard(m.ref.where)) return send_to(shared_.directory.relay(m.ref.where).get(), relay_wakeup{m.ref.id.sequence});
   if (m.sweep_cursor) return send_to(shared_.directory.sweeper(m.to.context).get(), sweeper_wakeup{});
   if (m.due_ms <= 0 && !m.ref.is_call()) return deliver(delivery_of(m));
   const auto& receiver = m.due_ms > 0 ? shared_.directory.timers : shared_.directory.calls(m.to.context);

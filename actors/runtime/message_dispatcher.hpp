@@ -46,7 +46,9 @@ struct ask_waits {
 rejection not_running(const context_declaration& context, const context_status& status);
 
 /// To the relay of a lane that leaves for another shard: a message was recorded.
-struct relay_wakeup {};
+struct relay_wakeup {
+  std::uint64_t sequence = 0;
+};
 /// To the sweeper of a context: a sweep was recorded.
 struct sweeper_wakeup {};
 

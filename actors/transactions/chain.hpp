@@ -35,9 +35,10 @@ struct chain : std::enable_shared_from_this<chain> {
   const storage::address root;  ///< without its key
   const std::int64_t since_ms;  ///< when it reached this shard; steady clock
   std::atomic<phase> state{phase::open};
-  std::atomic<bool> must_repeat{false};    ///< if it fails, its root runs it again, and its caller notices nothing
-  std::atomic<bool> has_steps{false};      ///< in any shard
-  std::atomic<std::uint8_t> conflicts{0};  ///< that it has ever had
+  std::atomic<bool> must_repeat{false};         ///< if it fails, its root runs it again, and its caller notices nothing
+  std::atomic<bool> has_steps{false};           ///< in any shard
+  std::atomic<std::uint8_t> conflicts{0};       ///< that it has ever had
+  std::atomic<std::uint32_t> awaited_votes{0};  ///< of partners that have replied early. Until then, this shard does not vote
 
   std::list<intent> intents;                     ///< in the order of their decisions
   std::set<storage::record_ref> stored_intents;  ///< in any shard but the root's

@@ -490,7 +490,7 @@ void transaction_manager::confirm(shard_id by, std::span<const storage::chain_id
   if (ended.empty()) return;
   const auto r = shared_.records.new_record({});
   r->consumed = std::move(ended);
-  shared_.journal.append({.record = r, .deferrable = true});
+  shared_.journal.append({.record = r, .deferrable = true, .is_bookkeeping = true});
 }
 
 void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseconds time_left, command_response response,
@@ -567,7 +567,7 @@ bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
     request.record->consumed = {stored_ref(i)};
     if (root.sequence != 0) request.record->root = root;
     request.not_before = root.sequence + 1;
-    request.deferrable = false;
+    request.deferrable = true;  // the barrier of its confirmation follows, and shares the commit
     steps.push_back({i.lock, &i.step});
   }
   if (!steps.empty() && !append(steps, shared_.records.now()).root) return false;

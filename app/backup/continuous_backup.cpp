@@ -62,7 +62,8 @@ storage::backup_scheduler::parts continuous_backup::scheduler_parts() {
       .wall_ms = [this] { return parts_.time.wall().ms; },
       .steady_ms = [this] { return parts_.time.steady_ms(); },
       .retries = {attempts_for_each_part, process::random_number, [this](auto time, const auto&) { pause(time, stopping_.get_token()); }},
-      .parallel_requests = parallel_requests};
+      .parallel_requests = parallel_requests,
+      .system_end = parts_.system_end};
 }
 
 void continuous_backup::start() {

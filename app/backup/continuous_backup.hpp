@@ -38,6 +38,7 @@ class continuous_backup {
     std::vector<source> shards;
     const actors::clock& time;
     telemetry::metrics& metrics;
+    std::function<std::uint64_t()> system_end;
   };
 
   /// Throws as open_object_store() does.

@@ -179,8 +179,9 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   }
   // A node that has yet to bootstrap a shard must not take the new history for one to restore.
   const auto history = [&s] { return is_bootstrapped(s) ? std::string(s.runs->facade().history()) : std::string(); };
-  return std::make_unique<offsite::continuous_backup>(offsite::continuous_backup::parts{
-      s.settings.backup, s.settings.store, folder_in_backup(system_prefix), history, std::move(shards), time, s.metrics});
+  return std::make_unique<offsite::continuous_backup>(
+      offsite::continuous_backup::parts{s.settings.backup, s.settings.store, folder_in_backup(system_prefix), history, std::move(shards),
+                                        time, s.metrics, [&s] { return s.runs->facade().next_offset(); }});
 }
 
 // From the file system, so that followers report it, too.

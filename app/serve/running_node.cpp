@@ -133,7 +133,7 @@ void sample_metrics(served_systems& systems, const commands::shared_dependencies
                                          static_cast<double>(std::clock()) / CLOCKS_PER_SEC};
   const telemetry::time_series::moment now{shared.time.wall().ms, shared.time.steady_ms()};
   const auto readings = shared.metrics.read();
-  for (auto& s : systems.all) s.recent_metrics.add(readings, s.runs->facade().next_offset(), process, now);
+  for (auto& s : systems.all) s.recent_metrics.add(readings, process, now);
 } catch (const std::exception& e) {  // then nothing is known of this moment
   telemetry::log(level::warn, "cannot sample the metrics", {{"reason", e.what()}});
 }

@@ -32,6 +32,7 @@ cluster_facade::cluster_facade(facade_dependencies parts)
 
 // A subscriber is woken once the leader reports new events.
 event_page cluster_facade::events(const event_query& query) const {
+  if (is_remote()) parts_.host.note_poll();
   if (is_remote() && query.from >= next_offset()) return {{}, query.from, true, false, nullptr};
   return parts_.queries.events(query);
 }

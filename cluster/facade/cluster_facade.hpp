@@ -51,6 +51,8 @@ class facade_host {
   virtual std::int64_t lag_ms() noexcept = 0;
   /// `wake` is called whenever the state advances.
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
+  /// Events were read on a node without a replica. For a while, it learns of new ones as promptly as if it had a subscriber.
+  virtual void note_poll() noexcept = 0;
   /// The id of the data's history; empty: the first leader has not made it yet.
   virtual std::string history() const = 0;
   /// Changes whenever history() may have changed. It costs less than that.

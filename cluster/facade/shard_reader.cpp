@@ -469,7 +469,7 @@ class remote_cursor final : public storage::cursor {
   std::string_view value() const override { return value_; }
 
  private:
-  static constexpr std::uint64_t first_bytes = 4U << 10U, most_bytes = 1U << 20U;
+  static constexpr std::uint64_t first_bytes = 4U << 10U, most_bytes = 64U << 10U;  // what is not read of the last answer is wasted
 
   bool ask_from(std::string key, bool behind_it) {
     take(calls_.call(encode(question::entries, table_, bytes_wanted_, behind_it).append(key)));

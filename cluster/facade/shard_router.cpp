@@ -12,7 +12,9 @@
 #include "actors/runtime/delivery.hpp"
 #include "cluster/facade/added_page.hpp"
 #include "cluster/facade/command_forwarder.hpp"
+#include "cluster/facade/merged_events.hpp"
 #include "cluster/facade/merged_page.hpp"
+#include "cluster/facade/shard_levelling.hpp"
 #include "cluster/host/cluster_status.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -254,6 +256,10 @@ bool shard_router::queries_wait(const query_scope& reads) const noexcept try {
 void shard_router::await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> go) {
   if (is_starting()) return go(still_starting());
   const auto all = shards_for(reads);
+  if (reads.is_stream && all.count > 1 && parts_.levelling != nullptr)
+    go = [this, all, next = std::move(go)](std::optional<rejection> why) {
+      why ? next(std::move(why)) : parts_.levelling->raise_watermarks(all, [next] { next(std::nullopt); });
+    };
   if (all.count == 1 && !is_down(all.first)) return shards_[all.first]->await_linearizable(std::move(go));
   await_shards(all, [go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
 }
@@ -355,52 +361,52 @@ result<page> shard_router::find(collection_ref from, const finder_declaration& f
   return merged(from, &finder, arguments, ordered);
 }
 
+shard_range shard_router::recorders_of(const event_query& query) const {
+  if (!query.context) return {0, count()};
+  return query.id ? shard_range{home_of(*query.context, *query.id), 1} : system().contexts[*query.context].microservice.shards(count());
+}
+
+std::uint64_t shard_router::watermark(shard_id of) const {
+  return parts_.levelling != nullptr ? parts_.levelling->watermark(of) : shards_[of]->next_offset();
+}
+
 // One shard's events, with global offsets.
-event_page shard_router::events_of(std::size_t shard, event_query query) const {
+event_page shard_router::events_of(shard_id shard, event_query query) const {
   query.from = query.from <= shard ? 0 : (query.from - shard + count() - 1) / count();
+  const auto complete_before = watermark(shard);
   auto part = shards_[shard]->events(query);
-  if (part.events.empty() && part.at_end) part.next = std::min(part.next, shards_[shard]->next_offset());  // the caller may be ahead of it
+  // The caller may be ahead of the shard. An aggregate's trail ends with the record that was its newest at the first page.
+  if (part.at_end && !query.trail) part.next = part.next > query.from ? std::max(part.next, complete_before) : complete_before;
   for (auto& e : part.events) e.offset = e.offset * count() + shard;
   part.next = part.next * count() + shard;
   return part;
 }
 
 event_page shard_router::events(const event_query& query) const {
+  const auto sources = recorders_of(query);
   if (query.context && query.id) {
-    auto part = events_of(home_of(*query.context, *query.id), query);
+    auto part = events_of(sources.first, query);
     part.next = std::max(part.next, query.from);  // never back: the leader's events may be ahead of its metadata
     return part;
   }
-  event_page all;
-  bool has_unread = false;
-  all.next = std::numeric_limits<std::uint64_t>::max();  // up to here, every shard has told what it has
-  auto wanted = query;
-  wanted.trail.reset();
-  const auto sources = query.context ? system().contexts[*query.context].microservice.shards(count()) : shard_range{0, count()};
-  for (auto shard = sources.first; shard < sources.end(); ++shard) {
-    auto part = events_of(shard, wanted);
-    std::move(part.events.begin(), part.events.end(), std::back_inserter(all.events));
-    if (part.next < all.next) all.at_end = part.at_end;  // only the shard that is furthest behind can let the reader advance
-    all.next = std::min(all.next, part.next);
-    has_unread = has_unread || !part.at_end;
-  }
-  std::sort(all.events.begin(), all.events.end(), [](const auto& a, const auto& b) { return a.offset < b.offset; });
-  const auto first_kept = std::find_if(all.events.begin(), all.events.end(), [&](const auto& e) { return e.offset >= all.next; });
-  all.waits = all.at_end && (has_unread || first_kept != all.events.end());
-  all.events.erase(first_kept, all.events.end());
-  if (all.events.size() > query.limit) {
-    all.events.resize(query.limit);
-    all.next = all.events.back().offset + 1;
-    all.at_end = all.waits = false;
-  }
-  all.next = std::max(all.next, query.from);
+  auto all = merged_events(query, sources,
+                           {std::bind_front(&shard_router::events_of, this), [this](shard_id s) { return shards_[s]->queries_wait({}); }});
+  if (all.waits && parts_.levelling != nullptr) parts_.levelling->raise_watermarks(sources);
   return all;
 }
 
-std::uint64_t shard_router::next_offset() const {
-  std::uint64_t next = std::numeric_limits<std::uint64_t>::max();
-  for (std::size_t shard = 0; shard < count(); ++shard) next = std::min(next, shards_[shard]->next_offset() * count() + shard);
-  return next;
+std::uint64_t shard_router::furthest_end(shard_range of) const {
+  std::uint64_t end = 0;
+  for (auto shard = of.first; shard < of.end(); ++shard) end = std::max(end, shards_[shard]->next_offset() * count() + shard);
+  return end;
+}
+
+// Another microservice must not hold a context's stream back: that may be down since long ago.
+std::uint64_t shard_router::stream_end(const event_query& of) const {
+  const auto sources = recorders_of(of);
+  auto end = furthest_end(sources);
+  for (auto shard = sources.first; shard < sources.end(); ++shard) end = std::min(end, watermark(shard) * count() + shard);
+  return end;
 }
 
 std::unique_ptr<subscription> shard_router::subscribe(std::function<void()> wake) {
@@ -409,6 +415,7 @@ std::unique_ptr<subscription> shard_router::subscribe(std::function<void()> wake
   };
   auto all = std::make_unique<of_all>();
   for (auto* const s : shards_) all->each.push_back(s->subscribe(wake));
+  if (parts_.levelling != nullptr) all->each.push_back(parts_.levelling->subscribe(wake));
   return all;
 }
 
@@ -466,16 +473,15 @@ nlohmann::json shard_router::cluster_status() const {
   return all;
 }
 
+// Each copy has all that was acknowledged before, with its causes. A restore cuts off later records whose causes a copy lacks.
 void shard_router::backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
-  const auto copy_shards = [this, wanted, done = std::move(done)](std::optional<rejection> why) {
+  await_linearizable([this, wanted, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
     const auto all = std::make_shared<gathering>(count(), done);
     for (std::size_t s = 0; s < count(); ++s)
       shards_[s]->backup({std::filesystem::path(wanted.directory) / storage::name_of_shard(s)},
                          [all](std::optional<rejection> failed) { all->add(std::move(failed)); });
-  };
-  await_linearizable(
-      [this, copy_shards](std::optional<rejection> why) { why ? copy_shards(std::move(why)) : parts_.await_cut(copy_shards); });
+  });
 }
 
 }  // namespace crema::cluster

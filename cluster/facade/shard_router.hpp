@@ -1,8 +1,8 @@
 // The shard router: presents a system with several shards to clients as one system.
 //
 // A command goes to its aggregate's shard (placement.hpp). Pages, finder results and events are read from every shard and merged. An
-// event's offset encodes its shard: `sequence · shards + shard`. An event is published only once all other shards have reached it, so
-// subscribers see strictly increasing offsets.
+// event's offset encodes its shard: `sequence · shards + shard`. An event is published only once no other shard can record an
+// earlier one (shard_levelling.hpp), so subscribers see strictly increasing offsets.
 //
 // In a system of microservices, a request needs only the shards of the microservice that it concerns.
 //
@@ -23,6 +23,8 @@
 
 namespace crema::cluster {
 
+class shard_levelling;
+
 class shard_router final : public system_facade {
  public:
   struct parts {
@@ -30,9 +32,8 @@ class shard_router final : public system_facade {
     std::uint64_t rows_max = 0;                     ///< rows read per shard at a time
     std::uint64_t seed = 0;                         ///< random
     const storage::shard_map* shard_map = nullptr;  ///< null if every number gives its shard
-    /// Calls back once the local shard states contain a consistent cut, with all that they have now.
-    std::function<void(std::function<void(std::optional<rejection>)>)> await_cut = {};
-    bool loads_shard_map = false;  ///< reject requests until `shard_map` is loaded; else only while a shard is remote
+    shard_levelling* levelling = nullptr;           ///< null: a shard holds the others' events back until it has a later record
+    bool loads_shard_map = false;                   ///< reject requests until `shard_map` is loaded; else only while a shard is remote
     std::function<bool()> has_joined = [] { return true; };  ///< from then on, it is ready while any shard is
   };
   explicit shard_router(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
@@ -60,8 +61,8 @@ class shard_router final : public system_facade {
   event_page events(const event_query& query) const override;
   /// Empty on a node that has no replica of shard 0, and has not heard its leader since the start.
   std::string_view history() const noexcept override { return shards_.front()->history(); }
-  /// The first offset that may still get an event.
-  std::uint64_t next_offset() const override;
+  std::uint64_t next_offset() const override { return furthest_end({0, count()}); }
+  std::uint64_t stream_end(const event_query& of) const override;
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   bool ready() const noexcept override;
   bool live() const noexcept override;
@@ -95,7 +96,10 @@ class shard_router final : public system_facade {
   /// Without a finder, a list.
   result<page> merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
                       const page_request& request) const;
-  event_page events_of(std::size_t shard, event_query query) const;
+  shard_range recorders_of(const event_query& query) const;
+  std::uint64_t furthest_end(shard_range of) const;
+  std::uint64_t watermark(shard_id of) const;
+  event_page events_of(shard_id shard, event_query query) const;
 
   const parts parts_;
   const std::vector<shard_facade*>& shards_ = parts_.shards;

@@ -44,12 +44,21 @@ void fitness_monitor::receive(const std::string& node, std::string_view report) 
   auto received = decode<fitness_report>(report);
   for (auto& c : std::exchange(received.crashes, {})) process::quarantine::add(std::move(c));  // a new leader waits for such reports
   const std::lock_guard lock(mutex_);
+  idle_terms_[node] = {env_->now(), std::exchange(received.idle_terms, {})};
   detector_.receive(node, std::move(received), wall_ms, env_->now());
 }
 
 std::shared_ptr<const fitness_view> fitness_monitor::view() const {
   const std::lock_guard lock(mutex_);
   return view_;
+}
+
+std::optional<instant> fitness_monitor::idle_at(const std::string& node, shard_id shard, std::uint64_t term) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = idle_terms_.find(node);
+  if (found == idle_terms_.end()) return std::nullopt;
+  const auto& [at, terms] = found->second;
+  return shard < terms.size() && terms[shard] == term ? std::optional(at) : std::nullopt;
 }
 
 bool fitness_monitor::claim_balancing(instant now) {
@@ -60,7 +69,7 @@ bool fitness_monitor::claim_balancing(instant now) {
 }
 
 instant fitness_monitor::step() {
-  constexpr std::chrono::milliseconds interval{250};
+  constexpr std::chrono::milliseconds idle_step_max{100};  // a replica in a longer one may hang
   constexpr std::chrono::minutes tells_crashes_for{1};
   const auto now = env_->now();
   auto seen = observe(now);
@@ -74,10 +83,11 @@ instant fitness_monitor::step() {
   auto own = after->reports.at(settings_.node);
   if (now.time_since_epoch() < tells_crashes_for)
     for (auto& c : process::quarantine::recent_crashes()) own.crashes.push_back({std::move(c)});
+  for (const auto& r : replicas_) own.idle_terms.push_back(r.busy_since.load() < now - idle_step_max ? 0 : r.idle_term.load());
   const auto report = encode(own);
   for (const auto& node : seen.reachable) ports_.send(node, report);
   show(*before, *after);
-  return now + interval;
+  return now + heartbeat_interval - now.time_since_epoch() % heartbeat_interval;
 }
 
 defect_detector::observation fitness_monitor::observe(instant now) const {

@@ -5,8 +5,10 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +26,8 @@ class fitness_monitor {
     std::atomic<instant> busy_since{idle};  ///< the start of its present step
     std::atomic<bool> is_full{false}, is_damaged{false}, leads{false};
     std::atomic<bool> is_unrepairable{false}, awaits_snapshot{false};  ///< only under a damaged leader
+    /// The term in which it knows its leader, and has applied its whole log; 0: it is not idle. See shard_machine_quiescence.cpp.
+    std::atomic<std::uint64_t> idle_term{0};
 
     bool is_stalled(instant now) const noexcept { return busy_since.load() < now - report_age_max; }
   };
@@ -50,6 +54,8 @@ class fitness_monitor {
   void receive(const std::string& node, std::string_view report);
 
   std::shared_ptr<const fitness_view> view() const;
+  /// When the node's latest report has come, if that says that its replica of the shard is idle in this term.
+  std::optional<instant> idle_at(const std::string& node, shard_id shard, std::uint64_t term) const;
   bool is_clock_confirmed() const { return view()->confirms_time(machine_.wall().ms); }
   /// Lets one shard at a time move for the sake of balance, so that the next one sees the result.
   bool claim_balancing(instant now);
@@ -67,7 +73,8 @@ class fitness_monitor {
   std::map<defect, telemetry::gauge> unfit_;
   const telemetry::gauge clock_offset_, duplicates_;
 
-  mutable std::mutex mutex_;  // guards the next five; no callbacks under it
+  mutable std::mutex mutex_;                                                          // guards the next six; no callbacks under it
+  std::map<std::string, std::pair<instant, std::vector<std::uint64_t>>> idle_terms_;  // by node
   defect_detector detector_;
   std::shared_ptr<const fitness_view> view_;
   instant::duration sync_time_{0};  // since the last step

@@ -1,4 +1,4 @@
-// What a node tells all others about its fitness, four times a second. FROZEN: docs/formats/peer-protocol.md.
+// A node's heartbeat: what it tells all others about its fitness and its idle replicas. FROZEN: docs/formats/peer-protocol.md.
 #pragma once
 
 #include <array>
@@ -13,6 +13,8 @@
 
 namespace crema::cluster {
 
+/// Reports leave at the multiples of this, together with all other periodic messages.
+inline constexpr std::chrono::milliseconds heartbeat_interval{250};
 /// No report is trusted for longer: neither another node's, nor the status that a replica here has published.
 inline constexpr std::chrono::seconds report_age_max{3};
 
@@ -49,11 +51,12 @@ struct fitness_report {
   std::vector<finding> findings = {};
   shard_bits leads = 0;
   bool is_ready = false;
-  std::vector<std::string> warnings = {};  ///< sentences for the status, about problems that leave the node fit
-  std::vector<crash> crashes = {};         ///< of its earlier runs; only in the first minute of this one
+  std::vector<std::string> warnings = {};      ///< sentences for the status, about problems that leave the node fit
+  std::vector<crash> crashes = {};             ///< of its earlier runs; only in the first minute of this one
+  std::vector<std::uint64_t> idle_terms = {};  ///< by shard, as in fitness_monitor::replica_signs
 };
 void layout(auto& io, is<fitness_report> auto& r) {
-  io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings, r.crashes);
+  io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings, r.crashes, r.idle_terms);
 }
 
 }  // namespace crema::cluster

@@ -32,7 +32,8 @@ enum host_channel : std::uint32_t {
   probe_channel,
   probe_reply_channel,
   fitness_channel,
-  repair_channel
+  repair_channel,
+  watermark_channel
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {
@@ -52,13 +53,15 @@ void layout(auto& io, is<node_row> auto& row) {
   io(row.address, row.microservice);
 }
 
-/// Broadcast by a node that wants to join or has a new address. The leader acts on it.
+/// Broadcast by a node that wants to join or has a new address, and sent regularly by one without a replica. The leader acts on it.
 struct announcement {
   std::string name;
   node_row row;
   std::uint64_t applied = 0;  ///< its applied index
+  bool has_metadata = false;  ///< it needs no replica, and gets the leader's periodic shard metadata
+  bool is_watching = false;   ///< it has readers who wait for events, so it wants the metadata after each commit
 };
-void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied); }
+void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied, a.has_metadata, a.is_watching); }
 
 /// The bootstrap status of a node that has no cluster yet.
 struct bootstrap_status {
@@ -150,6 +153,13 @@ void layout(auto& io, is<shard_metadata> auto& n) {
   layout_nodes(io, n);
   io(n.replicas);
 }
+
+/// Asks the leader to record nothing more before a sequence, or is its promise: see actors::journal_gap.
+struct watermark_message {
+  std::uint64_t first = 0;  ///< 0: this is the question
+  std::uint64_t watermark = 0;
+};
+void layout(auto& io, is<watermark_message> auto& m) { io(m.first, m.watermark); }
 
 /// Sent by the leader to a candidate for a leadership transfer.
 struct transfer_probe {

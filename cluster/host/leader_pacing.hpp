@@ -1,6 +1,6 @@
 // Delays and batches the notices of a busy leader.
 //
-// Raft notifies followers of each commit at once, and they reply; nodes without a replica receive shard metadata. Each message costs both
+// Raft notifies followers of each commit at once; nodes that watch the shard receive its metadata. Each message costs both
 // ends a wake-up and a write. A large entry indicates that the next one will follow soon. So its commit notice is sent with the next entry,
 // and metadata are sent less often. Small entries cause no delay. Heartbeats make up for lost notices.
 //
@@ -43,11 +43,17 @@ class leader_pacing {
 
   /// Returns true if the shard metadata for index `applied` are due, and marks them as sent.
   bool claim_metadata_send(std::uint64_t applied, time now) {
-    if (applied == metadata_sent_for_ || now - metadata_sent_at_ < (is_busy_ ? busy_metadata_interval : metadata_interval)) return false;
+    const auto due_at = metadata_sent_at_ + (is_busy_ ? busy_metadata_interval : metadata_interval);
+    metadata_due_at_ = applied != metadata_sent_for_ && now < due_at ? due_at : time::max();
+    if (applied == metadata_sent_for_ || now < due_at) return false;
     metadata_sent_for_ = applied;
     metadata_sent_at_ = now;
     return true;
   }
+  /// When to claim metadata that were refused as too early; time::max() if there are none.
+  time metadata_due_at() const { return metadata_due_at_; }
+  /// Nobody waits for them.
+  void drop_metadata() { metadata_due_at_ = time::max(); }
 
  private:
   static constexpr std::size_t large_entry_bytes = 8U << 10U, notice_bytes_max = 128;
@@ -57,7 +63,7 @@ class leader_pacing {
   bool is_busy_ = false;  // this one leads, and its last entry was large
   bool holds_ = false;    // and was committed in this round
   std::vector<notice> held_;
-  time due_at_, metadata_sent_at_;
+  time due_at_, metadata_sent_at_, metadata_due_at_ = time::max();
   std::uint64_t metadata_sent_for_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "cluster/facade/state_listeners.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/shared_state.hpp"
 
@@ -28,6 +29,8 @@ struct read_access {
   std::atomic<std::uint64_t> last_question{0};           ///< that was sent to the leader itself
   std::atomic<std::int64_t> lease_until_ms{0};
   std::atomic<bool> is_lease_wanted{false}, is_age_wanted{false};
+  state_listeners subscribers;                 ///< are woken when the state advances
+  std::atomic<bool> are_events_polled{false};  ///< since the last announcement
 };
 
 }  // namespace crema::cluster

@@ -162,7 +162,7 @@ void replica_slot::drop_unpurged_snapshot() {
 }
 
 bool replica_slot::has_fresh_metadata(instant now) const {
-  constexpr std::chrono::seconds age_max{1};  // each announcement is answered by shard metadata, at least twice a second
+  constexpr std::chrono::seconds age_max{1};  // the leader sends shard metadata at least twice a second
   return leader_metadata_ && now - metadata_received_at_ < age_max && replica_->agreement().status().as != role::leader;
 }
 

@@ -149,7 +149,7 @@ void shard_host::publish(const shard_status& status) {
   if (may_have_other_history) ++history_revision_;
   is_down_ = status.is_down;
   lock.unlock();
-  if (has_advanced) listeners_.wake();
+  if (has_advanced) readers_.subscribers.wake(), passive_listeners_.wake();
   if (has_other_lead) runner_loop_->wake();
 }
 
@@ -168,7 +168,8 @@ void shard_host::receive(input::message m) try {
     if (r.to != parts_.node) return (void)peer_connections_.port().send(r.to, relay_channel, std::move(m.bytes));
     m = {r.from, r.channel, std::string(r.payload)};
   }
-  if (m.channel == command_channel || m.channel == reader_channel || m.channel == fault_channel) return to_facade(m);
+  for (const auto bypassing : {command_channel, reader_channel, fault_channel, shard_message_channel, watermark_channel})
+    if (m.channel == bypassing) return to_facade(m);
   if (m.channel == fitness_channel) return parts_.fitness->receive(m.node, m.bytes);
   if (m.channel == read_channel && take_read(m)) return;
   const bool is_urgent = m.channel != report_channel;
@@ -204,8 +205,18 @@ void shard_host::to_facade(const input::message& m) const {
     case shard_message_channel:
       if (parts_.on_shard_message) parts_.on_shard_message(m.node, m.bytes);
       return;
+    case watermark_channel:
+      if (parts_.on_watermark_message) parts_.on_watermark_message(m.node, decode<watermark_message>(m.bytes));
+      return;
     default: throw decode_error("there is no such channel");
   }
+}
+
+std::unique_ptr<subscription> shard_host::subscribe(std::function<void()> wake) {
+  const bool is_first = readers_.subscribers.empty();
+  auto added = readers_.subscribers.add(std::move(wake));
+  if (is_first && !has_replica()) machine_loop_->wake();  // to announce it
+  return added;
 }
 
 void shard_host::await_linearizable(read_handler go) {

@@ -5,8 +5,8 @@
 //                                                 ▼
 //                                            actor_runner ──▶ the actors, and the command forwarder
 //
-// Reads and commands bypass the state machine, which waits for the disk. The calling thread forwards them, and the transport
-// thread receives the responses (ADR 138). It also receives fitness reports and injected faults.
+// Reads, commands and messages between shards bypass the state machine, which waits for the disk. The calling thread sends them, and the
+// transport thread receives them (ADR 138). It also receives fitness reports and injected faults.
 //
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over.
 //
@@ -42,6 +42,7 @@ struct host_dependencies : host_settings {
   std::function<bool()> is_node_ready = [] { return true; };
   /// From another shard's leader, or to it: cluster/facade/forwarded.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
+  std::function<void(const std::string& node, watermark_message)> on_watermark_message = {};
   /// `on_failure`: called on any thread if the actors stop by themselves, also through loss of leadership.
   std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
   /// Called on any thread after a fatal error. It must end the node, because no commit will return.
@@ -96,6 +97,8 @@ class shard_host final : public storage::commit_order, public facade_host {
   void inject_connection_fault(const std::string& to, const connection_fault& fault) { peer_connections_.port().fire_fault(to, fault); }
   /// Throws std::invalid_argument, and then keeps the old certificates.
   void reload_certificates() { peer_connections_.port().reload_certificates(); }
+  /// As subscribe(), but a node without a replica does not ask the leader to tell it of each commit.
+  std::unique_ptr<subscription> subscribe_passively(std::function<void()> wake) { return passive_listeners_.add(std::move(wake)); }
 
   // facade_host
   std::vector<std::string> reachable() const override { return peer_connections_.reachable(); }
@@ -106,7 +109,8 @@ class shard_host final : public storage::commit_order, public facade_host {
   void await_linearizable(read_handler go) override;
   /// May return unknown_lag_ms.
   std::int64_t lag_ms() noexcept override;
-  std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return listeners_.add(std::move(wake)); }
+  std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
+  void note_poll() noexcept override { readers_.are_events_polled = true; }
   std::string history() const override;
   std::uint64_t history_revision() const noexcept override { return history_revision_; }
   std::uint64_t reported_next_sequence() const noexcept override { return readers_.reported_next_sequence; }
@@ -160,7 +164,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::atomic<bool> is_down_{false};
   std::atomic<std::uint64_t> history_revision_{0};
   read_access readers_;
-  state_listeners listeners_;
+  state_listeners passive_listeners_;
   routed_transport peer_connections_;
   shard_machine machine_;
   actor_runner runner_;

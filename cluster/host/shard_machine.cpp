@@ -12,10 +12,8 @@ namespace crema::cluster {
 namespace {
 
 constexpr std::uint32_t heartbeat_ticks = 2;  // of the ten after which a follower gives up its leader
-constexpr std::uint64_t maintenance_ticks = 10;
-
-// Shards that tick together share wake-ups and writes.
-instant tick_after(instant t) { return t + shard_machine::tick_interval - t.time_since_epoch() % shard_machine::tick_interval; }
+constexpr std::int64_t node_heartbeat_ticks = heartbeat_interval / shard_machine::tick_interval;
+constexpr std::int64_t maintenance_ticks = 2 * node_heartbeat_ticks;
 
 }  // namespace
 
@@ -57,8 +55,8 @@ replica_dependencies shard_machine::wire_replica() {
 }
 
 void shard_machine::start(instant now) {
-  now_ = now;
-  next_tick_ = tick_after(now);
+  now_ = started_at_ = now;
+  tick_ = now.time_since_epoch() / tick_interval;
   check_declaration();
   ports_.peer_connections.port().set_cluster(replica_.cluster_id());
   peers_.start();
@@ -69,8 +67,16 @@ void shard_machine::start(instant now) {
 instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   now_ = now;
   replica_->advance();  // what waited for the disk goes first
+  const bool has_tick = now.time_since_epoch() / tick_interval > tick_;
+  if (has_tick) {
+    previous_tick_ = std::exchange(tick_, now.time_since_epoch() / tick_interval);
+    // Only ticks that were left out on purpose count: a thread that is late must not begin an election.
+    const auto planned = is_asleep_ ? node_heartbeat_ticks - previous_tick_ % node_heartbeat_ticks : 1;
+    is_quiescent_ = skip_ticks(static_cast<std::uint32_t>(std::min(tick_ - previous_tick_, planned)));
+  }
   for (auto& one : inputs) std::visit([this](auto& i) { this->take(i); }, one);
-  if (now >= next_tick_) tick();
+  if (has_tick) tick();
+  if (announced_watching_at_ + heartbeat_interval * 4 < now && replica_.leader_metadata() && is_watching()) announce();
   replica_->advance();
   pacing_.end_round();
   if (now >= pacing_.notices_due_at()) send_notices();
@@ -89,7 +95,10 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
   check_actors();
   broadcast_metadata();
   advance_leaving();
-  return std::exchange(needs_another_step_, false) ? now : std::min(next_tick_, pacing_.notices_due_at());
+  is_asleep_ = may_sleep();
+  const auto next_tick = tick_ + (is_asleep_ ? node_heartbeat_ticks - tick_ % node_heartbeat_ticks : 1);
+  const auto due_at = std::min({instant(next_tick * tick_interval), pacing_.notices_due_at(), pacing_.metadata_due_at()});
+  return std::exchange(needs_another_step_, false) ? now : due_at;
 }
 
 void shard_machine::tick() {
@@ -98,17 +107,17 @@ void shard_machine::tick() {
   repair();
   apply_fitness();
   advance_transfer();
-  replica_->tick();
+  if (!is_quiescent_) replica_->tick();
   const auto sent_before = raft_messages_;
   replica_->advance();
-  const bool has_beaten = raft_messages_ != sent_before || replica_->who().voters.size() == 1;
-  if (++ticks_ % 2 == 0) ports_.tick_facade();
+  const bool has_beaten = raft_messages_ != sent_before || (is_quiescent_ && is_due(heartbeat_ticks)) || replica_->who().voters.size() == 1;
+  if (is_due(2)) ports_.tick_facade();
   // Each shard of each node tells every other node. Microservices have many of both.
   const bool is_split = !settings_.placement.microservice.empty();
-  if (bootstrap_ && ticks_ % (is_split ? maintenance_ticks : 2) == 0) discover_cluster();
-  if (ticks_ % 4 == 0 && !(is_split && bootstrap_)) announce();
+  if (bootstrap_ && is_due(is_split ? maintenance_ticks : 2)) discover_cluster();
+  if (is_due(only_needs_metadata() ? maintenance_ticks : 4) && !(is_split && bootstrap_)) announce();
   if (has_beaten && readers.is_lease_wanted.exchange(false)) readers.reads.gather(nobody_waits);  // the question goes with the heartbeat
-  if (ticks_ % maintenance_ticks == 0) {
+  if (is_due(is_asleep_ && is_quiescent_ ? 2 * maintenance_ticks : maintenance_ticks)) {
     check_declaration();
     refuse_duplicate_name();
     check_for_total_loss();
@@ -126,14 +135,6 @@ void shard_machine::tick() {
     replica_.drop_unpurged_snapshot();
     if (readers.is_age_wanted.exchange(false)) readers.reads.gather(nobody_waits);
   }
-  const bool skips_one =
-      replica_->applied() == 0 && replica_.has_fresh_metadata(now_) && ticks_ % 2 == 0;  // without a replica, Raft is idle
-  if (skips_one) ++ticks_;
-  // Once in its term, a leader may delay a tick, so that the heartbeats of all shards leave together.
-  const auto term = replica_->agreement().status().term;
-  const bool is_off_beat = has_beaten && replica_->is_ready_to_lead() && now_.time_since_epoch() / tick_interval % heartbeat_ticks != 0;
-  const bool joins_beat = is_off_beat && settings_.shards_led > 1 && std::exchange(joined_beat_in_, term) != term;
-  next_tick_ = tick_after(skips_one || joins_beat ? now_ + tick_interval : now_);
 }
 
 void shard_machine::publish() {
@@ -151,6 +152,7 @@ void shard_machine::publish() {
   invariants_.check({replica_->id(), replica_->agreement().status(), replica_->applied(), status_.lead.is_here, has_actors_,
                      lease_until_ms > to_ms(now_), ports_.readers.has_replica});
   ports_.readers.lease_until_ms = lease_until_ms;
+  ports_.fitness.signs_of(settings_.placement.shard).idle_term = is_idle() ? replica_->agreement().status().term : 0;
   ports_.publish(status_);
 }
 

@@ -168,6 +168,8 @@ class shard_machine {
   void take(input::leadership_check& q);
   static void take(input::quorum_reply& a) { a.go(a.why); }
   void tick();
+  /// Whether a multiple of this many ticks has come with the present tick. All shards of a node do their periodic work together.
+  bool is_due(std::int64_t period) const noexcept { return tick_ / period != previous_tick_ / period; }
   void publish();
   void on_raft(const std::string& node, std::string_view message, bool with_state);
   void send_raft(const outgoing& o);
@@ -191,6 +193,7 @@ class shard_machine {
   void check_for_total_loss();
   void refuse_second_cluster() const;
   void refuse_duplicate_name() const;
+  bool only_needs_metadata() const;
   void announce();
   void consider(const announcement& a);
   void report();
@@ -201,6 +204,7 @@ class shard_machine {
   bool takes_requests();
   void compare_states();
   void renew(const replica_reset& r);
+  bool is_watching() const;
   void broadcast_metadata();
   void send_metadata_to(const std::string& node);
   void on_metadata(shard_metadata leader_metadata);
@@ -236,6 +240,12 @@ class shard_machine {
     return replica_->is_ready_to_lead() && !on_left_ && !(hand_over_ && hand_over_->transfer.successor() != 0);
   }
 
+  // Quiescence: shard_machine_quiescence.cpp
+  bool is_idle() const;
+  std::optional<instant> heartbeat_of(replica_id id) const;
+  bool skip_ticks(std::uint32_t ticks);
+  bool may_sleep() const;
+
   // Fitness: shard_machine_fitness.cpp
   void apply_fitness();
   bool withholds_actors();
@@ -261,10 +271,17 @@ class shard_machine {
   invariants invariants_;
   shard_status status_;
 
-  instant now_, next_tick_;
-  std::uint64_t ticks_ = 0, raft_messages_ = 0;  // so far
-  std::uint64_t joined_beat_in_ = 0;             // a term
-  bool needs_another_step_ = false;              // at once
+  instant now_, started_at_, leader_changed_at_;
+  std::int64_t tick_ = 0, previous_tick_ = 0;  // the times of the last two, in tick_interval
+  std::uint64_t raft_messages_ = 0;            // so far
+  bool is_quiescent_ = false;                  // heartbeats of nodes have stood in for the last tick
+  bool is_asleep_ = false;                     // the last step has left out the ticks until the next of them
+  bool needs_another_step_ = false;            // at once
+
+  std::optional<shard_metadata> broadcast_;  // the last that all nodes were sent
+  instant broadcast_at_;
+  std::map<std::string, instant> watched_until_;  // by the nodes that want metadata after each commit
+  instant announced_watching_at_ = instant::min();
 
   std::optional<bootstrap> bootstrap_;                // until it knows of a cluster
   std::uint64_t cluster_heard_of_ = 0;                // its id, while this node has not joined it

@@ -25,6 +25,7 @@ void shard_machine::update_leadership() {
   if (lead == status_.lead) return;
   status_.lead = std::move(lead);
   ++status_.leadership_version;
+  leader_changed_at_ = now_;
   if (!is_here) return;
   has_actors_ = true;
   acts_since_ = now_;

@@ -26,7 +26,7 @@ void shard_machine::discover_cluster() {
     return bootstrap_.reset();
   }
   peers_.send_to_all_peers(bootstrap_channel, encode(bootstrap_message{settings_.node, own_row(), bootstrap_->word(now_)}));
-  if (ticks_ % 200 != 0) return;
+  if (!is_due(200)) return;
   for (const auto& address : bootstrap_->silent(now_))
     telemetry::log(telemetry::level::info, "waiting for all nodes in cluster.join before bootstrapping the cluster",
                    {{"missing", address}});
@@ -103,17 +103,25 @@ void shard_machine::refuse_duplicate_name() const {
                                 "; choose another name");
 }
 
+// It neither has nor needs a replica, and the leader knows it.
+bool shard_machine::only_needs_metadata() const {
+  if (replica_->applied() != 0 || !replica_.has_fresh_metadata(now_)) return false;
+  const auto& metadata = *replica_.leader_metadata();
+  const auto row = metadata.nodes.find(settings_.node);
+  return row != metadata.nodes.end() && row->second == own_row() && !is_member(metadata.who, replica_->id());
+}
+
+bool shard_machine::is_watching() const { return ports_.readers.are_events_polled || !ports_.readers.subscribers.empty(); }
+
 void shard_machine::announce() {
   const auto own = own_row();
   const bool is_voter =
       ports_.readers.has_replica && has(replica_->who().voters, own.replica) && read_nodes(*replica_)[settings_.node] == own;
   // A node that hears from no leader may have been removed while offline, which its own state cannot show.
   if (is_voter && replica_->agreement().status().leader != 0) return;
-  // A node that neither has nor needs a replica only refreshes its shard metadata.
-  if (ticks_ % 8 != 0 && replica_.has_fresh_metadata(now_) && replica_->applied() == 0 &&
-      !is_member(replica_.leader_metadata()->who, own.replica))
-    return;
-  const announcement a{settings_.node, own, replica_->applied()};
+  const announcement a{settings_.node, own, replica_->applied(), only_needs_metadata(), is_watching()};
+  ports_.readers.are_events_polled = false;
+  if (a.is_watching) announced_watching_at_ = now_;
   if (replica_->is_ready_to_lead()) return consider(a);
   if (const auto leader = leader_name(); !leader.empty() && send(leader, membership_channel, encode(a))) return;
   peers_.send_to_all_peers(membership_channel, encode(a));
@@ -135,7 +143,9 @@ void shard_machine::consider(const announcement& a) {
     if (const auto leader = leader_name(); !leader.empty()) send(leader, membership_channel, encode(a));
     return;
   }
-  send_metadata_to(a.name);
+  constexpr auto watch_lasts = 5 * heartbeat_interval;  // the node renews it twice in that time
+  const bool begins_watch = a.is_watching && std::exchange(watched_until_[a.name], now_ + watch_lasts) <= now_;
+  if (!a.has_metadata || begins_watch) send_metadata_to(a.name);
   if (members_.consider(*replica_, a, now_)) return;
   // The node will set its data aside, so this must not come from a deposed leader. A majority confirms leadership first.
   ask_majority([this, a](const std::optional<rejection>& why) {
@@ -199,10 +209,10 @@ void shard_machine::update_routes() {
 
 // A node that has never heard from the shard gives its nodes a moment to answer.
 bool shard_machine::is_down() const {
-  constexpr std::uint64_t answers_within_ticks = 20;
+  constexpr std::chrono::seconds answers_within{1};
   const auto& view = status_.view;
   if (settings_.placement.microservice.empty() || settings_.placement.admits(own_row())) return false;
-  if (view.who.voters.empty()) return ticks_ >= answers_within_ticks;
+  if (view.who.voters.empty()) return now_ - started_at_ >= answers_within;
   const auto reached = ports_.peer_connections.reachable();
   const auto voters = std::ranges::count_if(reached, [&](const std::string& node) { return view.is_voter(node); });
   return 2 * voters <= std::ssize(view.who.voters) && std::ranges::count(reached, leader_name()) == 0;
@@ -285,12 +295,25 @@ void shard_machine::renew(const replica_reset& r) {
   comparison_.forget();
 }
 
+// Nodes that watch the shard are told of each commit. The others learn of them with this node's heartbeat, but of new members at once.
 void shard_machine::broadcast_metadata() {
-  if (settings_.placement.replicas == 0 || !replica_->is_ready_to_lead()) return;
-  if (!pacing_.claim_metadata_send(replica_->applied(), now_)) return;
-  const auto leader_metadata = replica_.make_metadata();
-  for (const auto& [name, row] : leader_metadata.nodes)
-    if (!has(leader_metadata.who.voters, row.replica)) send(name, metadata_channel, encode(leader_metadata));
+  if (settings_.placement.replicas == 0 || !replica_->is_ready_to_lead()) return pacing_.drop_metadata();
+  const auto beat_of = [](instant t) { return t.time_since_epoch() / heartbeat_interval; };
+  const bool has_advanced = !broadcast_ || broadcast_->applied != replica_->applied();
+  const bool is_time_for_all = beat_of(now_) >= beat_of(broadcast_at_) + (has_advanced ? 1 : 2);
+  std::erase_if(watched_until_, [this](const auto& w) { return w.second <= now_; });
+  const bool is_new_term = !broadcast_ || broadcast_->term != replica_->agreement().status().term || broadcast_->who != replica_->who();
+  const bool is_time_for_watchers =
+      watched_until_.empty() ? (pacing_.drop_metadata(), false) : pacing_.claim_metadata_send(replica_->applied(), now_);
+  if (!is_time_for_all && !is_new_term && !is_time_for_watchers) return;
+  auto metadata = replica_.make_metadata();
+  const auto message = encode(metadata);
+  for (const auto& [name, row] : metadata.nodes)
+    if (!has(metadata.who.voters, row.replica) && (is_time_for_all || is_new_term || watched_until_.contains(name)))
+      send(name, metadata_channel, message);
+  if (!is_time_for_all && !is_new_term) return;
+  broadcast_ = std::move(metadata);
+  broadcast_at_ = now_;
 }
 
 void shard_machine::send_metadata_to(const std::string& node) {

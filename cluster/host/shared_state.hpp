@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <list>
 #include <memory>
 #include <mutex>
 #include <shared_mutex>
@@ -54,20 +53,6 @@ class shared_state final : public storage::store {
   std::function<storage::store&()> now_;
   std::stop_source replaced_;  // by a newer state
   mutable std::shared_mutex mutex_;
-};
-
-/// Subscribers that are woken when the state advances.
-class state_listeners {
- public:
-  std::unique_ptr<subscription> add(std::function<void()> wake);
-  void wake();
-
- private:
-  struct list {
-    std::mutex mutex;
-    std::list<std::function<void()>> all;
-  };
-  const std::shared_ptr<list> list_ = std::make_shared<list>();
 };
 
 }  // namespace crema::cluster

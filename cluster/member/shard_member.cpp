@@ -84,6 +84,19 @@ void shard_member::on_shard_message(const std::string& from, std::string_view me
                         [this, from](const actors::batch_receipt& r) { host_.send(from, shard_message_channel, encode(r)); });
 }
 
+void shard_member::ask_for_watermark(std::uint64_t wanted) {
+  if (const auto leader = facade_.forwarder()->leader().node; !leader.empty())
+    host_.send(leader, watermark_channel, encode(watermark_message{0, wanted}));
+}
+
+void shard_member::on_watermark_message(const std::string& from, watermark_message m) {
+  if (m.first != 0) return parts_.on_promise({m.first, m.watermark});
+  if (const auto here = leading().here)
+    here->advance_to(m.watermark, [this, from](actors::journal_gap g) {
+      host_.send(from, watermark_channel, encode(watermark_message{g.first, g.end}));
+    });
+}
+
 running_actors shard_member::start_actors(storage::store& on, std::function<void(const std::string&)> on_failure) {
   auto runtime = parts_.runtime;
   runtime.seed = parts_.env->random();
@@ -134,6 +147,7 @@ host_dependencies shard_member::host_dependencies_of() {
   if (const auto owner = microservice_of(system, parts_.runtime.place)) prepare_for_total_loss(h, system.microservices[*owner]);
   h.on_failure = parts_.node.on_failure;
   if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
+  if (parts_.on_promise) h.on_watermark_message = std::bind_front(&shard_member::on_watermark_message, this);
   return h;
 }
 

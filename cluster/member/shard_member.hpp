@@ -19,6 +19,7 @@ class shard_member final : public member {
   struct parts : member_dependencies {
     transport_factory connect;
     std::function<void(const actors::batch_receipt&)> on_receipt = {};  ///< of what another shard here has sent to this one
+    std::function<void(actors::journal_gap)> on_promise = {};           ///< by this shard's leader on another node
     timestamp started_at = {};                                          ///< the same for all shards
     std::shared_ptr<faulty_machine> machine = {};
     std::shared_ptr<fitness_monitor> fitness = {};
@@ -46,6 +47,8 @@ class shard_member final : public member {
   shard_reader& reader() noexcept { return *reader_; }
   /// Sends messages to this shard's leader. Lost messages are resent.
   void bring(const actors::message_batch& messages);
+  /// Asks the leader on another node, as shard_levelling::shard has it. The question may be lost.
+  void ask_for_watermark(std::uint64_t wanted);
 
  private:
   member& whole() noexcept { return parts_.whole != nullptr ? *parts_.whole : *this; }
@@ -55,6 +58,7 @@ class shard_member final : public member {
   node_faults::parts fault_dependencies_of();
   facade_dependencies facade_dependencies_of();
   void on_shard_message(const std::string& from, std::string_view message);
+  void on_watermark_message(const std::string& from, watermark_message m);
   running_actors start_actors(storage::store& on, std::function<void(const std::string&)> on_failure);
 
   const parts parts_;

@@ -30,6 +30,16 @@ std::string cluster_name_of(const node_settings& c, const system_declaration& sy
   return name;
 }
 
+// Divides a size down to its lower bound, for the coordination shard, which has little data.
+constexpr std::uint64_t no_share = ~std::uint64_t{0};
+
+bool is_gateway(const member_dependencies& p) { return !p.node.system->microservices.empty() && p.cluster.microservice.empty(); }
+
+member_dependencies with_small_log(member_dependencies p) {
+  p.store.log.log.segment_bytes = share_of(p.store.log.log.segment_bytes, no_share, 1U << 20U);
+  return p;
+}
+
 }  // namespace
 
 sharded_member::sharded_member(const member_dependencies& p)
@@ -45,7 +55,7 @@ sharded_member::sharded_member(const member_dependencies& p)
   shard_map_ =
       std::make_unique<storage::shard_map>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards, system);
   const auto now = p.node.time->wall();
-  const auto of_node = shard_member::parts::of_node(p, {});
+  const auto of_node = shard_member::parts::of_node(is_gateway(p) ? with_small_log(p) : p, {});
   log_ = of_node.store.log.node_log;
   const auto of_each_node = [nodes = expected_nodes(p.cluster)](std::uint64_t all) { return (all + nodes - 1) / nodes; };
   const bool is_split = !system.microservices.empty();
@@ -66,7 +76,12 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.runtime = share_of_shard(of_node.runtime, of_shard.shards_led);
     of_shard.runtime.place = {shard, shards};
     of_shard.store = share_of_shard(of_node.store, replicas_here, of_shard.shards_led);
-    if (is_coordination_shard(*p.node.system, shard)) of_shard.store.filter_bytes = 0;
+    if (is_coordination_shard(system, shard)) {
+      of_shard.store = share_of_shard(of_node.store, no_share, 1);
+      of_shard.store.filter_bytes = 0;
+    } else if (!placement_of(system, {shard, shards}, p.cluster.replicas).admits({.address = {}, .microservice = p.cluster.microservice})) {
+      of_shard.store.state.preallocate_bytes = 0;
+    }
     of_shard.store.log.new_log_id = env_->random();
     of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
     of_shard.node.name = p.cluster.node;
@@ -87,12 +102,12 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.on_receipt = [this](const actors::batch_receipt& r) {
       if (const auto node = r.from < shards_.size() ? shards_[r.from].leading().here : nullptr) node->receive_receipt(r);
     };
+    of_shard.on_promise = std::bind_front(&shard_levelling::receive, &levelling_, shard);
     auto& added = shards_.emplace_back(std::move(of_shard));
-    levelling_.add({added.facade(), [&added] { return added.leading().here; }});
+    levelling_.add({added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host(shard)),
+                    [&added] { return added.leading().here; }, std::bind_front(&shard_member::ask_for_watermark, &added)});
   }
-  auto facade = levelling_.router_parts();
-  facade.rows_max = p.runtime.sort_rows_max;
-  facade.shard_map = shard_map_.get();
+  shard_router::parts facade{levelling_.facades(), p.runtime.sort_rows_max, env_->random(), shard_map_.get(), &levelling_};
   facade.loads_shard_map = p.cluster.replicas != 0 || is_split;
   facade.has_joined = [this] { return has_joined_.load(); };
   facade_ = std::make_unique<shard_router>(std::move(facade));

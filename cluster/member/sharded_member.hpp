@@ -6,8 +6,8 @@
 #include <mutex>
 #include <vector>
 
+#include "cluster/facade/shard_levelling.hpp"
 #include "cluster/facade/shard_router.hpp"
-#include "cluster/member/shard_levelling.hpp"
 #include "cluster/member/shard_member.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"

@@ -58,12 +58,11 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
     auto data =
         p.wrap_store(storage::open_node_store(count > 1 ? p.directory / storage::name_of_shard(shard) : p.directory, options), parts);
     auto& added = shards_.emplace_back(std::move(data), std::move(parts), runtime);
-    if (levelling_) levelling_->add({added.node, [&added] { return added.pointer_to_actors(); }});
+    if (levelling_)
+      levelling_->add({added.node, std::bind_front(&actors::node::subscribe, &added.node), [&added] { return added.pointer_to_actors(); }});
   }
   if (!levelling_) return;
-  auto router = levelling_->router_parts();
-  router.rows_max = p.runtime.sort_rows_max;
-  router.shard_map = &*shard_map_;
+  shard_router::parts router{levelling_->facades(), p.runtime.sort_rows_max, env_->random(), &*shard_map_, &*levelling_};
   router.has_joined = [this] { return has_started(); };
   router_.emplace(std::move(router));
 }

@@ -8,8 +8,9 @@
 #include <vector>
 
 #include "actors/stored_feed.hpp"
+#include "cluster/facade/shard_levelling.hpp"
+#include "cluster/facade/shard_router.hpp"
 #include "cluster/member/member.hpp"
-#include "cluster/member/shard_levelling.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 
 namespace crema::cluster {

@@ -89,12 +89,14 @@ typedef struct {
 typedef struct {
   uint64_t term, leader, committed, last;
   uint8_t role;  // 0: follower, 1: candidate, 2: leader
+  uint8_t is_replicated;
 } crema_raft_status;
 
 crema_raft* crema_raft_open(const crema_raft_options* options);
 void crema_raft_close(crema_raft* replica);
 
 void crema_raft_tick(crema_raft* replica);
+void crema_raft_skip_ticks(crema_raft* replica, uint32_t ticks, uint32_t silence_max);
 void crema_raft_defer_elections(crema_raft* replica, uint8_t yes);
 uint8_t crema_raft_step(crema_raft* replica, crema_raft_bytes message);  // 0: taken, 1: of no use, 2: it contradicts the log
 uint8_t crema_raft_take_work(crema_raft* replica, crema_raft_work* work);  // 0: there is none

@@ -142,9 +142,9 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   void on_written(connection&) override { write_next(); }
 
+  // A ping leaves with the next messages, or else at the next tick.
   void on_tick(connection& c) override {
-    pinged_at_ = steady::now();
-    c.send({frame_kind::ping, ++ping_, {}});
+    if (std::exchange(owes_ping_, true)) c.send(ping());
     if (injected().duplicate)
       engine_.dial(address(), node_, connection_purpose::messages, std::make_shared<duplicate_dialler>(), ~engine_.incarnation);
   }
@@ -152,6 +152,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   void on_closed(const std::string& why) override {
     connection_.reset();
     incarnation_.reset();
+    owes_ping_ = false;
     bool was_up = false, is_news = false;
     {
       const std::lock_guard lock(mutex_);
@@ -191,7 +192,14 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
       changed_at_ = steady::now();
     }
     telemetry::log(telemetry::level::info, "a peer connection is up", {{"node", node_}});
+    owes_ping_ = true;
     on_tick(c);
+  }
+
+  frame ping() {
+    owes_ping_ = false;
+    pinged_at_ = steady::now();
+    return {frame_kind::ping, ++ping_, {}};
   }
 
   void dial_later() {
@@ -220,7 +228,9 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
       writes_ = !frames.empty();
       state_.bytes_sent += frames.size();
     }
-    if (!frames.empty()) c->send(std::move(frames));
+    if (frames.empty()) return;
+    if (owes_ping_) put_frame(frames, ping());
+    c->send(std::move(frames));
   }
 
   void send_delayed() {
@@ -245,7 +255,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   std::optional<std::uint64_t> incarnation_;  // of the process at its other end
   net::steady_timer redial_;
   std::uint32_t failed_dials_ = 0;
-  bool stopped_ = false;
+  bool stopped_ = false, owes_ping_ = false;
   std::uint32_t ping_ = 0;  // the latest
   steady::time_point pinged_at_;
 

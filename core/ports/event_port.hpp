@@ -23,6 +23,8 @@ class event_port {
   virtual event_page events(const event_query& query) const = 0;
   /// The offset after the last durable event.
   virtual std::uint64_t next_offset() const = 0;
+  /// Where a reader of new events begins: no later event that the query selects gets a lower offset.
+  virtual std::uint64_t stream_end(const event_query& /*of*/) const { return next_offset(); }
   /// `wake` is called when more events were committed: on any thread, and it must not block.
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
 };

@@ -25,6 +25,7 @@ inline const resource_declaration& resource_of(const system_declaration& system,
 struct query_scope {
   std::optional<collection_ref> collection{};  ///< nothing: any data
   std::optional<std::uint64_t> id{};           ///< of one row in it
+  bool is_stream = false;                      ///< their events are read in one order, up to event_port::stream_end()
 };
 
 /// Receives the row, nullopt if it does not exist, or an error. Called once, on any thread. Must not block or throw.

@@ -108,8 +108,11 @@ struct stored_event {
   crema::principal principal{};
 };
 
-/// An opaque position in one aggregate's events. It belongs to one reader.
-class aggregate_cursor;
+/// What a reader of events keeps from one page to the next. Only its maker knows the contents.
+class event_cursor {
+ public:
+  virtual ~event_cursor() = default;
+};
 
 struct event_query {
   std::uint64_t from = 0;            ///< first offset wanted
@@ -118,15 +121,15 @@ struct event_query {
   std::string type;                  ///< "" any
   std::optional<std::uint16_t> context;
   std::optional<std::uint64_t> id;
-  std::shared_ptr<aggregate_cursor> trail;  ///< from the previous page, to avoid rescanning
+  std::shared_ptr<event_cursor> trail;  ///< from the previous page, to avoid rescanning
 };
 
 struct event_page {
   std::vector<stored_event> events;
-  std::uint64_t next = 0;                   ///< the offset at which to continue
-  bool at_end = false;                      ///< nothing durable is left beyond `next`
-  bool waits = false;                       ///< more events are durable but wait for other shards; subscribers are woken then
-  std::shared_ptr<aggregate_cursor> trail;  ///< for the query of the next page; there may be none
+  std::uint64_t next = 0;               ///< the offset at which to continue
+  bool at_end = false;                  ///< nothing durable is left beyond `next`
+  bool waits = false;                   ///< more events are durable but wait for other shards; subscribers are woken then
+  std::shared_ptr<event_cursor> trail;  ///< for the query of the next page; there may be none
 };
 
 struct finder_declaration;

@@ -56,6 +56,7 @@ short recorded;      /* appended to the journal. For a root, its chain has commi
 short forgotten;     /* roots whose verdict all shards have confirmed */
 short in_progress;   /* asks whose reply has not left */
 short answered;      /* asks whose reply has arrived */
+short awaited;       /* nested asks whose early reply has arrived, but not their vote */
 short recovered;     /* the steps, in the failed shard, of attempts whose intents it has read from its disk */
 short waits, blocks; /* the conflict flags, at the step that has raised them */
 short taken;         /* the ask servers' marks */
@@ -146,11 +147,13 @@ hidden int digits;
 #define IS_WOUNDED ((waits & OWN) != 0 && (blocks & OWN) != 0)
 #endif
 
-/* No reply, verdict or confirmation leaves its shard before its cause is durable. */
+/* No vote, verdict or confirmation leaves its shard before its cause is durable. */
 #ifdef REPLY_BEFORE_SYNC
 #define MAY_REPLY true
-#else
+#elif defined(VOTE_ON_EARLY_REPLY)
 #define MAY_REPLY (!IS_REMOTE || IS_SYNCED)
+#else
+#define MAY_REPLY (!IS_REMOTE || IS_SYNCED && (asks[s] & awaited) == 0)
 #endif
 #ifdef VERDICT_BEFORE_SYNC
 #define COMMIT_ARRIVES ((recorded & ROOT) != 0)
@@ -180,7 +183,7 @@ hidden int digits;
 #define drop(steps) \
   kept = ~(steps); \
   queued = queued & kept; deciding = deciding & kept; intents = intents & kept; in_progress = in_progress & kept; \
-  recovered = recovered & kept; waits = waits & kept; blocks = blocks & kept
+  recovered = recovered & kept; waits = waits & kept; blocks = blocks & kept; awaited = awaited & kept << 1
 
 /* The checks ignore attempts that have aborted, so these leave no trace that would only multiply the states. */
 #define note_basis(state) saw[s] = (MAY_COMMIT -> (state) : 0)
@@ -243,6 +246,9 @@ end:
        :: else -> drop(BIT(asker[s]))
        fi
      }
+  :: d_step { /* Likewise after an early reply. The asker then answers `retry` itself. */
+       HAS(awaited & ~in_progress) && !IS_NEW -> in_progress = in_progress & ~BIT(asker[s]); awaited = awaited & ~BIT(s)
+     }
 
   /* At the ask server */
   :: d_step {
@@ -253,7 +259,13 @@ end:
        :: else
        fi
      }
-  :: d_step { HAS_REPLY -> in_progress = in_progress & ~BIT(s); answered = answered | (IS_AWAITED -> BIT(s) : 0) }
+  :: d_step { /* The early reply */
+       HAS(far & far << 1 & intents & in_progress) && asker[s] % 3 != 0 && IS_REMOTE && IS_AWAITED ->
+       answered = answered | BIT(s); awaited = awaited | BIT(s)
+     }
+  :: d_step {
+       HAS_REPLY -> in_progress = in_progress & ~BIT(s); awaited = awaited & ~BIT(s); answered = answered | (IS_AWAITED -> BIT(s) : 0)
+     }
   :: d_step { HAS_REPLY && IS_REMOTE && !is_calm -> in_progress = in_progress & ~BIT(s) } /* it is lost */
   :: d_step { HAS(far & intents) && COMMIT_ARRIVES -> record_own_intents() }
   :: d_step { HAS(far & (queued | deciding | intents)) && ABORT_ARRIVES -> drop(OWN_HERE) }

@@ -42,24 +42,6 @@ std::optional<place> parse_place(std::string_view text) {
 
 constexpr std::string_view place_expected = "an offset is expected, optionally prefixed with its history id and a hyphen.";
 
-// The end of the shard that is furthest. The merged stream ends with the slowest one, but an aggregate's events and the topics do not.
-std::uint64_t furthest_end(const system_facade& facade) {
-  const auto shards = facade.shards();
-  std::uint64_t end = shards.empty() ? facade.next_offset() : 0;
-  for (std::size_t s = 0; s < shards.size(); ++s) end = std::max(end, shards[s]->next_offset() * shards.size() + s);
-  return end;
-}
-
-// Where the stream of a context, or of all, ends. Another microservice must not hold it back: that may be down since long ago.
-std::uint64_t end_of_stream(const system_facade& facade, std::optional<std::uint16_t> context) {
-  const auto shards = facade.shards();
-  if (shards.empty() || !context) return facade.next_offset();
-  const auto own = facade.system().contexts[*context].microservice.shards(static_cast<shard_id>(shards.size()));
-  auto end = std::numeric_limits<std::uint64_t>::max();
-  for (auto s = own.first; s < own.end(); ++s) end = std::min(end, shards[s]->next_offset() * shards.size() + s);
-  return end;
-}
-
 // Validates a subscriber's resume position: every event that it has seen must still exist.
 std::optional<problem> check_place(const system_facade& facade, const request& r, const place& from, std::uint64_t first_wanted) {
   const auto present = std::string(facade.history());
@@ -67,7 +49,7 @@ std::optional<problem> check_place(const system_facade& facade, const request& r
     return problem{problem_code::place_lost, "The offset belongs to history " + std::string(from.history) +
                                                  ", but the current history is " + present +
                                                  ": the data was restored, recovered or replaced. Read again from the start."};
-  const auto next = furthest_end(facade);
+  const auto next = facade.next_offset();
   if (first_wanted <= next && !present.empty()) return std::nullopt;
   if (present.empty() || (facade.may_lag() && r.crema_read == "local"))
     return to_problem(rejection::stopped("This node does not have the offset " + std::to_string(from.offset) +
@@ -135,7 +117,7 @@ std::optional<problem> read_position(const system_facade& facade, const request&
   if (auto p = read_stream_form(r, target, plan)) return p;
   std::optional<problem> refused;
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
-    plan.query.from = end_of_stream(facade, plan.query.context);
+    plan.query.from = facade.stream_end(plan.query);
     plan.sends_start_position = r.last_event_id.empty();
   } else if (text != nullptr) {
     const auto from = parse_place(*text);

@@ -227,7 +227,9 @@ query_scope site::reads_of(const request& r) const {
   const auto target = path == "/events" ? parse_target(r.target) : std::nullopt;
   const auto* const named = target ? target->parameter("context") : nullptr;
   const auto* const context = named != nullptr ? facade.system().find_context(*named) : nullptr;
-  return context != nullptr ? query_scope{collection_ref{false, context->index}} : query_scope{};
+  query_scope reads{.is_stream = target && target->parameter("group") == nullptr};
+  if (context != nullptr) reads.collection = {false, context->index};
+  return reads;
 }
 
 std::optional<query_scope> site::key_in(const request& r) const {

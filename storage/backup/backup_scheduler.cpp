@@ -70,7 +70,10 @@ void backup_scheduler::send_commits(std::size_t shard, bool is_last) {
   if (!before.writer) return;
   const auto began_ms = parts_.steady_ms();
   bool is_restorable = false;
-  auto error = attempt([&] { is_restorable = before.writer->send_commits(wall_ms(), is_last); });
+  auto error = attempt([&] {
+    const auto system_end = parts_.shards.size() > 1 && parts_.system_end ? parts_.system_end() : 0;  // before the time
+    is_restorable = before.writer->send_commits(wall_ms(), is_last, system_end);
+  });
   const std::lock_guard lock(mutex_);
   auto& s = shards_[shard];
   const bool has_new_chain = error.empty() && s.is_restorable && !is_restorable;  // the store may have lost objects

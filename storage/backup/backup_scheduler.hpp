@@ -29,6 +29,7 @@ class backup_scheduler {
     std::function<std::int64_t()> wall_ms, steady_ms;
     retry_policy retries;  ///< its `random` is used for ids, too
     std::size_t parallel_requests = 1;
+    std::function<std::uint64_t()> system_end = {};  ///< the offset after the last record of any shard. Needed with several shards
   };
   static constexpr std::chrono::milliseconds send_interval{1000}, expiry_interval{3'600'000};
 

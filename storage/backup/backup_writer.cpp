@@ -191,7 +191,7 @@ void backup_writer::begin_chain(std::uint64_t now_ms) {
 }
 
 // A store that cannot be checked still gets the commits. They count once it can.
-bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last) {
+bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last, std::uint64_t system_end) {
   try {
     if (is_check_due(now_ms)) check_store(now_ms);
   } catch (const store_refusal&) {
@@ -201,14 +201,14 @@ bool backup_writer::send_commits(std::uint64_t now_ms, bool is_last) {
   }
   const bool is_refused = diverged_tip_ && !chain().tip;
   if (is_refused && !has_conflict_) send_sample(now_ms);
-  const bool is_restorable = !is_refused && extend_chain(now_ms, is_last);
+  const bool is_restorable = !is_refused && extend_chain(now_ms, is_last, system_end);
   if (has_conflict_) report_conflict(parts_.id);
   if (diverged_tip_) refuse_foreign_backup();
   if (check_error_) std::rethrow_exception(check_error_);
   return is_restorable;
 }
 
-bool backup_writer::extend_chain(std::uint64_t now_ms, bool is_last) {
+bool backup_writer::extend_chain(std::uint64_t now_ms, bool is_last, std::uint64_t system_end) {
   const auto held = parts_.commits.held();
   send_erasures();
   for (;;) {
@@ -219,13 +219,15 @@ bool backup_writer::extend_chain(std::uint64_t now_ms, bool is_last) {
       return false;
     }
     const bool has_changes = held.last_change > to.tip->end, is_all = commits->empty() || to.tip->end + commits->size() >= held.end;
-    if (has_changes || to.next_base || commits->size() >= (is_last ? 1 : housekeeping_max) ||
+    if (has_changes || system_end != system_end_ || to.next_base || commits->size() >= (is_last ? 1 : housekeeping_max) ||
         are_apart(to.tip->at_ms, now_ms, idle_interval))
       append(to, *commits, is_all ? now_ms : to.tip->at_ms);
     else
       return to.tip->base != 0;
     has_unchecked_changes_ = has_unchecked_changes_ || has_changes;
-    if (is_all) return chain().tip->base != 0;
+    if (!is_all) continue;
+    system_end_ = system_end;
+    return chain().tip->base != 0;
   }
 }
 

@@ -48,8 +48,9 @@ class backup_writer {
 
   const std::string& history() const { return parts_.history; }
   /// Sends all changes so far. Returns whether they can be restored, which needs a base backup. `is_last`: it also sends the housekeeping,
-  /// which the next writer may not have.
-  bool send_commits(std::uint64_t now_ms, bool is_last = false);
+  /// which the next writer may not have. If `system_end` has changed, an idle shard writes too: only that tells a restore that it lacks
+  /// nothing of this shard up to `now_ms`.
+  bool send_commits(std::uint64_t now_ms, bool is_last = false, std::uint64_t system_end = 0);
   /// The store has lost an object, or does not list it, and no new base backup has made up for that yet.
   bool has_lost_objects() const { return chain().has_lost_objects; }
   /// The store has refused to remove an object, so it must expire them by itself.
@@ -87,7 +88,7 @@ class backup_writer {
   bool check_conflict(const backup_catalog& stored, agreeing_batches* known = nullptr);
   bool is_check_due(std::uint64_t now_ms) const;
   void send_sample(std::uint64_t now_ms);
-  bool extend_chain(std::uint64_t now_ms, bool is_last);
+  bool extend_chain(std::uint64_t now_ms, bool is_last, std::uint64_t system_end);
   std::size_t merge_with_recent(sent_batch& next) const;
   void check_store(std::uint64_t now_ms);
   void begin_chain(std::uint64_t now_ms);
@@ -116,6 +117,7 @@ class backup_writer {
   std::uint64_t failed_base_ = 0;                            // the id of the last one that send_base() began and did not finish
   std::atomic<bool> is_append_only_ = false;
   std::uint64_t sampled_end_ = 0;
+  std::uint64_t system_end_ = 0;  // as of the chain's tip
   mutable std::mutex mutex_;
   chain_state chain_;
 };

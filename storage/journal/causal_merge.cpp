@@ -7,14 +7,14 @@ namespace crema::storage {
 
 bool causal_merge::awaits(shard_id from) const {
   const auto& asked = sources_[from];
-  return asked.buffer.empty() &&
+  return asked.buffer.empty() && !asked.is_ignored &&
          std::ranges::any_of(sources_, [&](const source& s) { return !s.buffer.empty() && s.buffer.front().round > asked.ended_in; });
 }
 
 void causal_merge::add(shard_id from, const std::vector<record_ptr>& records, std::uint64_t next, std::optional<std::uint64_t> ended_in) {
   auto& s = sources_[from];
   if (ended_in) s.ended_in = std::max(s.ended_in, std::min(*ended_in, round_));
-  if (!records.empty()) ++round_;
+  if (std::ranges::any_of(records, [](const record_ptr& r) { return !r->events.empty(); })) ++round_;
   for (const auto& r : records) s.buffer.push_back({r, round_});
   s.fetched = next;
   s.is_silent = false;
@@ -28,7 +28,8 @@ std::uint64_t causal_merge::position(shard_id from) const {
 // Also notes which source to watch.
 bool causal_merge::lacks_cause(const journal_record& r) {
   const auto is_missing = [&](shard_id shard, std::uint64_t sequence) {
-    if (sequence == 0 || shard >= sources_.size() || (shard == r.shard && sequence >= r.sequence)) return false;
+    if (sequence == 0 || shard >= sources_.size() || sources_[shard].is_ignored || (shard == r.shard && sequence >= r.sequence))
+      return false;
     if (sequence < position(shard)) return deferred_.contains({sequence, shard});
     auto& first = sources_[shard].first_missed;
     first = std::min(sequence, first.value_or(sequence));
@@ -49,7 +50,7 @@ causal_merge::source* causal_merge::next_source() {
     if (first == nullptr || order_of(s) < order_of(*first)) first = &s;
   }
   const auto may_have_earlier = [&](const source& s) {
-    return s.buffer.empty() && !s.is_silent && s.ended_in < first->buffer.front().round;
+    return s.buffer.empty() && !s.is_silent && !s.is_ignored && s.ended_in < first->buffer.front().round;
   };
   return first == nullptr || std::ranges::any_of(sources_, may_have_earlier) ? nullptr : first;
 }

@@ -1,8 +1,8 @@
 // Merges the journals of all shards into one order, for a reader that gets them in pieces (docs/adr/0137). Pure; not thread-safe.
 //
-// Records are ordered by their times. One is released only when every other source has shown what it had recorded by then, so a request
-// that follows another one's response also follows it here. A silent source is not waited for. Whatever the clocks say, a record comes
-// after its causes: it is deferred until they have come, and so are its own effects, while all other records pass.
+// Records are ordered by their times. One with events is released only when every other source has shown what it had recorded by then, so a
+// request that follows another one's response also follows it here. A silent source is not waited for. Whatever the clocks say, a record
+// comes after its causes: it is deferred until they have come, and so are its own effects, while all other records pass.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,10 @@ class causal_merge {
 
   explicit causal_merge(shard_id shards) : sources_(shards) {}
 
-  /// Counts the pieces that had records. A request to a source carries it, and add() gets it back.
+  /// The reader needs nothing of this source. It is never awaited, and its records are no causes.
+  void ignore(shard_id from) { sources_[from].is_ignored = true; }
+  bool is_ignored(shard_id from) const { return sources_[from].is_ignored; }
+  /// Counts the pieces that had events. A request to a source carries it, and add() gets it back.
   std::uint64_t round() const noexcept { return round_; }
   /// Where the next piece of this source begins.
   std::uint64_t fetched(shard_id from) const { return sources_[from].fetched; }
@@ -55,7 +58,7 @@ class causal_merge {
   struct source {
     std::deque<buffered_record> buffer;
     std::uint64_t fetched = 1, ended_in = 0;
-    bool is_silent = false;
+    bool is_silent = false, is_ignored = false;
     std::optional<std::uint64_t> first_missed;  // the least of its sequences that a deferred record waits for
   };
 

@@ -32,24 +32,18 @@ std::string describe_inconsistency(const journal_record& r, shard_id lost, const
   return subjects + " at " + to_iso_text(r.at) + " depends on what shard " + std::to_string(lost) + " has lost";
 }
 
-}  // namespace
-
 // A record follows its dependencies in the merged order, so one pass finds all that must go.
-restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system) try {
+void shorten(restore_cut& consistent, std::span<const store* const> shards, const system_declaration& system) {
   const auto types = system.catalog();
-  restore_cut all;
-  for (const auto* const s : shards) all.ends.push_back(next_sequence(*s->read()));
+  auto all = consistent;
   const auto common = std::ranges::min(all.ends);
-  if (common == std::ranges::max(all.ends)) return all;
-
   data_source source(std::vector(shards.begin(), shards.end()));
   source.cut = all;
-  restore_cut consistent = all;
   time_span omitted, inconsistent;
   for (merged_log log(source, common); const auto next = log.next();) {
     const auto& [shard, raw] = *next;
     if (raw.sequence < common) continue;
-    if (!raw.intact()) return {};
+    if (!raw.intact()) return;
     const auto r = decode_body(raw.sequence, raw.partition, raw.body, types);
     auto needed = dependencies_of(r);
     std::erase_if(needed, [&](const record_ref& d) { return d.shard == shard && d.sequence > r.sequence; });  // they are cut with it
@@ -68,7 +62,18 @@ restore_cut choose_cut(std::span<const store* const> shards, const system_declar
     if (r.intent) note(r.intent->root);
     for (const auto& m : r.messages) note(m.correlation), note(m.from);
   }
-  return omitted.is_long() && !inconsistent.is_long() ? all : consistent;
-} catch (const std::runtime_error&) { return {}; }  // the restore reports the damage, unless its target is earlier
+  if (omitted.is_long() && !inconsistent.is_long()) consistent = std::move(all);
+}
+
+}  // namespace
+
+restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system) {
+  restore_cut cut;
+  for (const auto* const s : shards) cut.ends.push_back(next_sequence(*s->read()));
+  try {
+    if (std::ranges::min(cut.ends) < std::ranges::max(cut.ends)) shorten(cut, shards, system);
+  } catch (const std::runtime_error&) {}  // the restore reports the damage, unless its target is earlier
+  return cut;
+}
 
 }  // namespace crema::storage

@@ -33,7 +33,7 @@ struct restore_cut {
   std::map<std::uint16_t, std::uint64_t> last_numbers = {};  ///< by context: the highest that those records name
 };
 
-/// Reads only the records after the sequence that all shards have reached. If those are damaged, the cut has no ends.
+/// Reads only the records after the sequence that all shards have reached. If one of those is damaged, the cut holds up to it.
 restore_cut choose_cut(std::span<const store* const> shards, const system_declaration& system);
 
 }  // namespace crema::storage

@@ -7,6 +7,7 @@
 #include "storage/erasure/personal_data.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/maintenance/progress_meter.hpp"
+#include "storage/maintenance/restore_cut.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
@@ -23,11 +24,11 @@ class cross_shard_check {
       : system_(system), map_([&from](shard_id s) -> const store& { return *from[s]; }, static_cast<shard_id>(from.size()), system) {
     for (const auto* const s : from) {
       now_.push_back(snapshots_.emplace_back(s->read()).get());
-      cut_ = std::min(cut_, next_sequence(*now_.back()));
       stored_.push_back(stored_books::read(*now_.back(), system));
       counted_.emplace_back(system, verify_aggregates_max);
       load_accepted_differences(*now_.back(), system, in_cut_);
     }
+    cut_ = choose_cut(from, system);
     map_.learn(shard_map::list_old(*now_.front(), system));
     in_.emplace(verify_context{*now_.front(), system, types_, partitions_of(*from.front()), report, totals_});
   }
@@ -58,7 +59,7 @@ class cross_shard_check {
 
   void check_books_and_views() {
     for (const auto& name : differing_books()) in_->fault("The book '" + name + "' does not match the journals.");
-    for (std::size_t i = 0; i < system_.books.size() && outstanding_ == 0 && !has_given_up_; ++i)
+    for (std::size_t i = 0; i < system_.books.size() && outstanding_ == 0 && !has_given_up_ && cut_.inconsistencies.empty(); ++i)
       if (system_.books[i].may_cross_shards()) report_imbalance(*in_, in_cut_, i);
     for (const auto& view : system_.views)
       if (view.is_global()) check_view(view);
@@ -77,10 +78,11 @@ class cross_shard_check {
   }
 
   void count(const journal_record& r, shard_id shard) {
-    if (r.sequence < cut_) {
+    if (r.sequence < cut_.ends[shard]) {
       outstanding_ += std::ssize(r.messages) + (r.is_open() ? 1 : 0);
       outstanding_ -= std::ssize(r.consumed) + std::ssize(r.fired) + std::ssize(r.cancelled);
-      outstanding_ += std::ranges::count_if(r.partners, [this](const record_ref& p) { return p.sequence >= cut_; });
+      outstanding_ += std::ranges::count_if(r.partners, [this](const record_ref& p) { return p.sequence >= cut_.ends.at(p.shard); });
+      if (!r.consumed.empty() && has_not_arrived(r.consumed.back(), shard)) ++outstanding_;
       has_given_up_ = has_given_up_ || r.dead_lettered;
       for (const auto& e : r.events) in_cut_.count(e, r.subject.id, r.at);
     }
@@ -92,6 +94,13 @@ class cross_shard_check {
           return counting_shard(map_, book, entry, number, shard) == home;
         });
     }
+  }
+
+  // Its receiver may have been copied earlier than its sender.
+  bool has_not_arrived(const outbox_ref& sent, shard_id from) const {
+    const auto to = destination_shard(sent.where);
+    return to && (cut_.ends.at(*to) < next_sequence(*now_[*to]) ||
+                  read_arrivals(*now_[*to], from, types_.contexts[sent.where.context]) < sent.id);
   }
 
   bool has_all_records_of(const stored_books& stored) const {
@@ -129,7 +138,7 @@ class cross_shard_check {
   std::optional<verify_context> in_;
   boost::unordered_flat_map<std::uint64_t, std::pair<shard_id, std::uint64_t>> keys_;  // by hash: the aggregate's shard and number
 
-  std::uint64_t cut_ = std::numeric_limits<std::uint64_t>::max();  // the sequence that all shards have reached
+  restore_cut cut_;
   book_sums in_cut_{system_, verify_aggregates_max};
   std::int64_t outstanding_ = 0;  // messages, open records and timers
   bool has_given_up_ = false;

@@ -4,20 +4,22 @@
 #include <vector>
 
 #include "core/encoding/codec.hpp"
+#include "core/ports/feed_source.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/stored_journal.hpp"
-
-// The paging state for one aggregate's events. Opaque outside this file.
-class crema::aggregate_cursor {
- public:
-  std::uint64_t at = 0;                // the record that the way back comes to next; 0: it has come to its end
-  std::uint32_t since_mark = 0;        // records passed since the last mark
-  std::vector<std::uint64_t> marks{};  // newest first: what lies before the last one has been read
-};
 
 namespace crema::storage {
 
 namespace {
+
+// The paging state for one aggregate's events.
+struct aggregate_cursor final : event_cursor {
+  explicit aggregate_cursor(std::uint64_t newest) : at(newest) {}
+
+  std::uint64_t at;                  // the record that the way back comes to next; 0: it has come to its end
+  std::uint32_t since_mark = 0;      // records passed since the last mark
+  std::vector<std::uint64_t> marks;  // newest first: what lies before the last one has been read
+};
 
 // 0: the aggregate never recorded anything.
 std::uint64_t newest_record(const snapshot& s, stored_id context, std::uint64_t id) {
@@ -39,24 +41,19 @@ void walk_back(const snapshot& s, const type_catalog& types, std::uint64_t at, c
 
 bool is_before(const journal_record& r, std::uint64_t offset) { return r.sequence + r.width() <= offset; }
 
-bool wanted(const event_query& q, const journal_record& r, const value& event) {
-  if (q.context && *q.context != r.subject.context) return false;
-  if (q.id && *q.id != r.subject.id) return false;
-  return q.type.empty() || q.type == event.type().name;
-}
-
-// Adds the record's wanted events; `seen` counts those looked at. False: the page is full before the record's end, and `next` says where
-// to go on.
-bool take_events(event_page& page, const event_query& q, const journal_record& r, std::uint64_t& seen) {
+// Adds the record's wanted events; `seen` counts those looked at. `next_event` returns them one after the other. False: the page is full
+// before the record's end, and `next` says where to go on.
+bool take_events(event_page& page, const event_query& q, const record_head& r, std::uint64_t& seen, auto next_event) {
   // Bookkeeping takes an offset too: it counts as looked at, and is not looked at again by the next page.
-  if (r.events.empty() && r.sequence >= q.from) {
+  if (r.events == 0 && r.sequence >= q.from) {
     page.next = r.sequence;
     if (seen >= q.scan_limit) return false;
     ++seen;
     page.next = r.sequence + 1;
   }
-  for (std::size_t i = 0; i < r.events.size(); ++i) {
-    const auto offset = r.sequence + i;
+  const bool is_wanted = q.context.value_or(r.context) == r.context && q.id.value_or(r.id) == r.id;
+  for (auto offset = r.sequence; offset < r.sequence + r.events; ++offset) {
+    auto event = is_wanted ? next_event() : value();
     if (offset < q.from) continue;
     if (page.events.size() >= q.limit || seen >= q.scan_limit) {
       page.next = offset;
@@ -64,11 +61,17 @@ bool take_events(event_page& page, const event_query& q, const journal_record& r
     }
     ++seen;
     page.next = offset + 1;
-    if (!wanted(q, r, r.events[i])) continue;
-    require_declared(r.events[i]);  // a reader must not miss an event because this node is older
-    page.events.push_back({offset, r.subject.context, r.subject.id, r.at, r.trace, r.events[i], r.principal});
+    if (!is_wanted || !(q.type.empty() || q.type == event.type().name)) continue;
+    require_declared(event);  // a reader must not miss an event because this node is older
+    page.events.push_back({offset, r.context, r.id, r.at, r.trace, std::move(event), r.principal});
   }
   return true;
+}
+
+bool take_events(event_page& page, const event_query& q, const journal_record& r, std::uint64_t& seen) {
+  const record_head head{r.sequence, static_cast<std::uint32_t>(r.events.size()), r.subject.context, r.subject.id, r.at, r.trace, 0, {},
+                         r.principal};
+  return take_events(page, q, head, seen, [next = r.events.begin()]() mutable { return *next++; });
 }
 
 // Follows one aggregate's records back to where the reading begins, and leaves marks. False: no records are `left` to read.
@@ -87,13 +90,12 @@ bool mark_history(const snapshot& s, const type_catalog& types, std::uint64_t fr
 
 // Fills the page from one aggregate's own records. False: the page is full, or the limit came first.
 bool read_history(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
-  page.trail = query.trail
-                   ? query.trail
-                   : std::make_shared<aggregate_cursor>(aggregate_cursor{newest_record(s, types.contexts[*query.context], *query.id)});
+  page.trail = query.trail ? query.trail : std::make_shared<aggregate_cursor>(newest_record(s, types.contexts[*query.context], *query.id));
+  auto& trail = dynamic_cast<aggregate_cursor&>(*page.trail);
   std::uint32_t left = query.scan_limit;
-  if (!mark_history(s, types, query.from, *page.trail, left)) return false;
+  if (!mark_history(s, types, query.from, trail, left)) return false;
   std::uint64_t seen = 0;
-  for (auto& marks = page.trail->marks; !marks.empty(); marks.pop_back()) {
+  for (auto& marks = trail.marks; !marks.empty(); marks.pop_back()) {
     if (left == 0) return false;
     std::vector<journal_record> stride;  // newest first; a whole one at a time, so that there is progress under any limit
     walk_back(s, types, marks.back(), [&](journal_record&& r) {
@@ -113,7 +115,8 @@ bool read_history(const snapshot& s, const type_catalog& types, const event_quer
 bool read_stream(const snapshot& s, const type_catalog& types, const event_query& query, event_page& page) {
   std::uint64_t seen = 0;
   return journal_follower::containing(types, query.from).scan(s, [&](const raw_record& raw) {
-    return take_events(page, query, decode_body(raw.sequence, raw.partition, raw.body, types), seen);
+    const auto head = decode_head(raw.sequence, raw.body, types);
+    return take_events(page, query, head, seen, [&types, encoded = head.encoded]() mutable { return decode_next_event(encoded, types); });
   });
 }
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
+#include "core/declaration/microservices.hpp"
 #include "core/values/nested.hpp"
 #include "storage/tables/format.hpp"
 
@@ -26,6 +28,19 @@ bool takes_personal_data(const view_declaration& view) {
   for_each_field(view.resource.row->fields, look);  // it may have a principal
   for (const auto& p : view.projections) for_each_field(p.event->fields, look);
   return found;
+}
+
+bool reads_shard(const system_declaration& system, const view_declaration& view, shard_position shard) {
+  shard_mask recorders;
+  for (const auto& p : view.projections) {
+    const auto before = std::exchange(recorders, {});
+    for (const auto& c : system.contexts)
+      if (const auto own = c.microservice.shards(shard.shards); c.evolver_of(*p.event) != nullptr)
+        for (auto s = own.first; s < own.end(); ++s) recorders.set(s);
+    if (recorders.none()) return true;  // an event of no context may be anywhere
+    recorders |= before;
+  }
+  return recorders.count() == 1 ? recorders[shard.shard] : !is_coordination_shard(system, shard.shard);
 }
 
 record_ptr reduced_for(const view_declaration& view, const journal_record& whole) {

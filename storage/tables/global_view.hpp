@@ -25,6 +25,9 @@ std::string rebuild_request_key(stored_id view);
 /// Whether its rows may have personal data, or anything that is derived from them.
 bool takes_personal_data(const view_declaration& view);
 
+/// Whether the view reads this shard's journal. If one shard records all of its events, their order needs no other.
+bool reads_shard(const system_declaration& system, const view_declaration& view, shard_position shard);
+
 /// The record without all that the view and its order do not need. The first shard may store it for a while, where no erasure looks.
 record_ptr reduced_for(const view_declaration& view, const journal_record& whole);
 

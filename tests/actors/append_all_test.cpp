@@ -1,4 +1,4 @@
-// The journal appends the records of a chain together: linked with each other, and in one commit.
+// What shares a commit of the journal: the records of a chain, which are linked with each other, and steps that nobody waits for.
 #include <catch2/catch.hpp>
 
 #include "actors/runtime/journal.hpp"
@@ -81,6 +81,28 @@ TEST_CASE("append_all: the limit of a commit never divides a chain") {
   REQUIRE(j.append_all(step_of(8)));
   REQUIRE(j.log.pump());
   CHECK(storage::next_sequence(*j.disk->read()) == 5);
+}
+
+TEST_CASE("journal: bookkeeping waits longest for a commit, until something follows from a record") {
+  pumped_journal j;
+  CHECK(j.log.linger() == std::nullopt);
+  auto receipt = step_of(1);
+  receipt.deferrable = receipt.is_bookkeeping = true;
+  REQUIRE(j.log.append(std::move(receipt)));
+  CHECK(j.log.linger() == journal::bookkeeping_linger);
+
+  int calls = 0;
+  j.log.when_durable(1, [&] { ++calls; });
+  CHECK(j.log.linger() == j.settings.linger);
+  REQUIRE(j.log.append(step_of(2)));
+  CHECK(j.log.linger() == milliseconds(0));
+  CHECK(calls == 0);
+  while (j.log.pump()) {}
+  CHECK(calls == 1);
+
+  j.log.when_durable(2, [&] { ++calls; });
+  CHECK(calls == 2);
+  CHECK(j.log.linger() == std::nullopt);
 }
 
 }  // namespace crema::actors::append_all_test

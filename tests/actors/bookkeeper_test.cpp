@@ -21,7 +21,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr milliseconds pending{2000}, written_down_after{5300};
+constexpr milliseconds pending{2000}, written_down_after{60'300};
 
 actors::runtime_settings patient(std::size_t open_max = 10000) {
   actors::runtime_settings s;

@@ -146,6 +146,25 @@ TEST_CASE("across shards: a chain is recorded whole or not at all after a crash,
   }
 }
 
+TEST_CASE("across shards: a promise to record nothing before a sequence holds after a crash, and takes a commit only beyond its limit") {
+  three_sites w;
+  REQUIRE(w[0].ask("order", {}, compose<place>(site{3}, basket{"Ann", {from_site(3)}})).resource.id == 3);
+  w.wait(1s);
+  const auto end = w[0].node().next_offset();
+  const auto wanted = end + actors::journal_gap::uncommitted_max + GENERATE(0U, 1U);
+  std::optional<actors::journal_gap> promised;
+  w[0].node().advance_to(wanted, [&](actors::journal_gap gap) { promised = gap; });
+  CHECK(promised.has_value() == (wanted == end + actors::journal_gap::uncommitted_max));
+  while (!promised) REQUIRE(w.step());
+  CHECK(promised->first == w[0].node().next_offset());
+
+  w.crash();
+  w.wait(1s);
+  (void)w.place_order({from_site(3)});
+  w.run_until_idle();
+  CHECK(w[0].node().events({.from = end}).events.at(0).offset >= wanted);
+}
+
 TEST_CASE("across shards: a view whose context is stopped says that it is behind") {
   three_sites w;
   w[0].switch_context("order", false);

@@ -80,7 +80,7 @@ TEST_CASE("recovery: given a reverted shard, then it stops before any partner ta
   put_back(orders, earlier);
   c.intercepts = drops_all;
   orders.start();
-  if (GENERATE(false, true)) orders.node().skip_to(1000);  // it is then ahead of all that the others know
+  if (GENERATE(false, true)) orders.skip_to(1000);  // it is then ahead of all that the others know
   c.wait(100ms);
   REQUIRE(orders.failed_with.empty());
 
@@ -128,7 +128,7 @@ TEST_CASE("recovery: given a shard that has run many times unseen by its partner
   c.intercepts = drops_all;
   for (std::uint64_t run = 1; run <= 10; ++run) {
     orders.crash();
-    orders.node().skip_to(1000 * run);
+    orders.skip_to(1000 * run);
     c.wait(100ms);
   }
   c.intercepts = nullptr;

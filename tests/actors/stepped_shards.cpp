@@ -47,16 +47,7 @@ void stepped_shards::crash(std::chrono::milliseconds time) {
 
 storage::restore_report stepped_shards::restore(shard_id shards, const storage::restore_target& upto,
                                                 const std::vector<std::string>& forget) {
-  // As in a backup, so that no shard has records after the cut.
-  std::uint64_t end = 0;
-  for (auto& n : nodes_) {
-    n->crash();
-    end = std::max(end, n->shared().journal.durable());
-  }
-  for (auto& n : nodes_) {
-    n->node().skip_to(end);
-    n->commit();
-  }
+  for (auto& n : nodes_) n->crash();
   const auto time = now();
   message_route_.clear();
   nodes_.clear();

@@ -103,6 +103,7 @@ result<outcome> ask_for(const step& s) {
   if (s.verb == "rent") return ask<rent>(amount{s.amount});
   if (s.verb == "timer") return ask(changing(s.amount, {}, 100ms)).at(s.at);
   if (s.verb == "forward") return ask(changing(-s.amount, {change(s.next, s.amount)})).at(s.at);
+  if (s.verb == "forward twice") return ask(changing(-s.amount, {forward(s.next, s.at + 3, s.amount)})).at(s.at);
   if (s.verb == "look") return ask(show_balance{}).at(s.at);
   if (s.verb == "approve") return ask(approve{});
   return ask(decline{});
@@ -602,6 +603,43 @@ TEST_CASE("transactions: a chain commits once, whichever message between its sha
     CHECK(b.settle() == by_account{{1, -5}, {2, 3}, {3, 2}});
     CHECK(outcome_of(sent) == "ok");
   }
+}
+
+TEST_CASE("transactions: a nested ask is answered before its step is durable, and the chain commits only with that step's vote") {
+  bank b(3);
+  b.intercepts = [](const actors::message_batch& batch) { return batch.from == 0 && carries(batch, ask_message::kind::reply); };
+  const auto sent = b.begin(1, changing(0, {forward(2, 3, 2)}));
+  CHECK(b.holds(2).size() == 1);
+  CHECK(outcome_of(sent) == "waits");
+  b.check_no_trace();
+  CHECK(b.settle() == by_account{{2, -2}, {3, 2}});
+  CHECK(outcome_of(sent) == "ok");
+}
+
+TEST_CASE("transactions: given a chain that returns to a shard, and slow disks, then no two votes wait for each other") {
+  bank b(3);
+  const auto sent = b.home(1).send("account", 1, changing(0, {{{instruction{"forward twice", 2, 7, 3}}}}));
+  b.intercepts = [&](const actors::message_batch& batch) {
+    if (is_of_asks(batch)) b[batch.to].node().receive_batch(batch, [](const actors::batch_receipt&) {});
+    return is_of_asks(batch);
+  };
+  do
+    for (shard_id turn = 0; turn < 30; ++turn) b[turn % 3].run_actors();
+  while (b.step());
+  CHECK(outcome_of(sent) == "ok");
+  CHECK(b.settle() == by_account{{2, -7}, {3, -7}, {5, 7}});
+}
+
+TEST_CASE("transactions: given a step that is lost after its early reply, then the chain runs again") {
+  bank b(3);
+  bool has_replied = false;
+  b.intercepts = [&](const actors::message_batch& batch) { return has_replied |= carries(batch, ask_message::kind::early_reply), false; };
+  const auto sent = b.home(1).send("account", 1, changing(0, {forward(2, 3, 2)}));
+  while (!has_replied) REQUIRE(b.step());
+  b.home(3).crash();
+  REQUIRE(b.holds(3).empty());
+  CHECK(b.settle() == by_account{{2, -2}, {3, 2}});
+  CHECK(outcome_of(sent) == "ok");
 }
 
 TEST_CASE("transactions: given that no reply or no abort arrives, then the chain fails, and its step is dropped") {

@@ -49,13 +49,14 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(welcome{"n", 7, 9}, "016e 0700000000000000 09");
   check_bytes(welcome{"n", 7, 9, encode(announced_settings{3, {{"a", "b", "c", "d", openness::opened}}})},
               "016e 0700000000000000 09 03 01 0161 0162 0163 0164 02");
-  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}},
-              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163");
-  check_bytes(announcement{"n", row, 300}, "016e 0700000000000000 0161 0173 ac02");
+  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}, {0, 9}},
+              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163 02 00 09");
+  check_bytes(announcement{"n", row, 300, true}, "016e 0700000000000000 0161 0173 ac02 01 00");
   check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}, 9}, "016e 0700000000000000 0161 0173 01 02 016d 016e 09");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
   check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, 9, 8, {"n"}, 1, "z"}, "0131 02 03 04 05 06 0700000000000000 09 08 01 016e 01 017a");
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
+  check_bytes(watermark_message{1, 300}, "01 ac02");
   check_bytes(transfer_probe{1, 2, 3}, "01 02 03");
   check_bytes(probe_reply{7, 1, 2, true}, "0700000000000000 01 02 01");
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 0173 ac02 72616674");

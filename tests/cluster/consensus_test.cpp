@@ -43,11 +43,12 @@ class group {
           for (const auto& e : w->committed) apply(id, e);
           for (const auto* const sent : {&w->send, &w->send_when_durable})
             for (const auto& m : *sent)
-              if (const auto to = all_.find(m.to); to != all_.end()) found[m.to].insert(to->second->step(m.payload));
+              if (const auto to = all_.find(m.to); to != all_.end()) ++messages, found[m.to].insert(to->second->step(m.payload));
         }
     }
   }
 
+  int messages = 0;
   std::map<replica_id, std::string> applied;
   std::map<replica_id, snapshot_metadata> marks;
   std::map<replica_id, stored_replica> disks;   // each replica's initial state, and all later entries
@@ -282,6 +283,32 @@ TEST_CASE("consensus: given a follower that asks for a read again, then a late a
   deliver(sent_by(3));
   sent_by(1);
   CHECK(answered == std::vector<std::uint64_t>{6});
+}
+
+TEST_CASE("consensus: an entry takes three messages for each follower: the entry, its acknowledgement and the notice of its commit") {
+  group g({1, 2, 3});
+  g[1].campaign();
+  g.settle();
+  g.messages = 0;
+  CHECK(g[1].propose("a"));
+  CHECK_FALSE(g[1].status().is_replicated);
+  g.settle();
+  CHECK(g.messages == 6);
+  CHECK(g.applied[3] == "a");
+  CHECK(g[1].status().is_replicated);
+}
+
+TEST_CASE("consensus: skipped ticks cause no message, and the election timeout goes on from the silence that they leave") {
+  const auto timeout = consensus_options().election_ticks;
+  const auto silence = GENERATE_COPY(0U, 2 * timeout);
+  group g({1, 2, 3});
+  g[1].campaign();
+  g.settle();
+  g.messages = 0;
+  for (const replica_id id : {1U, 2U, 3U}) g[id].skip_ticks(100, id == 1 ? 0 : silence), g.settle();
+  CHECK(g.messages == 0);
+  g[2].tick();
+  CHECK(g[2].status().as == (silence == 0 ? role::follower : role::candidate));
 }
 
 }  // namespace crema::cluster::consensus_test

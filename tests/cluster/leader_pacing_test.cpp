@@ -45,7 +45,9 @@ TEST_CASE("leader pacing: news of a change are told each 20 ms at the most, each
   p.end_round();
   CHECK(p.claim_metadata_send(1, start));
   CHECK_FALSE(p.claim_metadata_send(2, start + every - 1ms));
+  CHECK(p.metadata_due_at() == start + every);
   CHECK(p.claim_metadata_send(2, start + every));
+  CHECK(p.metadata_due_at() == leader_pacing::time::max());
   CHECK_FALSE(p.claim_metadata_send(2, start + 1h));  // nothing has changed
 }
 

@@ -109,6 +109,15 @@ TEST_CASE("shard router: who follows one aggregate is not sent back by a shard t
   CHECK(t.whole.events(query).next == 100);
 }
 
+TEST_CASE("shard router: an aggregate's stream ends with its own shard, and a later page never passes what its trail does not know") {
+  three t;
+  t.tell(1, 5);
+  event_query query{.context = 0, .id = 1};
+  CHECK(t.whole.stream_end(query) == 6 * 3 + 1);
+  query.trail = std::make_shared<event_cursor>();
+  CHECK(t.whole.events(query).next == 1);
+}
+
 TEST_CASE("shard router: a shard without a majority is named or left out, and is waited for only once") {
   struct leaderless : fake::facade {
     other_nodes* others() const noexcept override { return &requests; }
@@ -185,7 +194,8 @@ TEST_CASE("shard router: events have one growing number, and none is told before
   const auto page = t.whole.events({});
   CHECK(page.next == 7);
   CHECK((page.at_end && page.waits));
-  CHECK(t.whole.next_offset() == 7);
+  CHECK(t.whole.stream_end({}) == 7);
+  CHECK(t.whole.next_offset() == 12);
   t.tell(2, 3);
   t.tell(1, 3);
   CHECK(t.told({.from = 7}) == numbers{9, 10, 11});
@@ -197,10 +207,23 @@ TEST_CASE("shard router: events have one growing number, and none is told before
 TEST_CASE("shard router: given a shard that is more than a page ahead, then a reader waits for the others instead of polling") {
   three t;
   for (std::uint64_t sequence = 1; sequence <= 9; ++sequence) t.tell(0, sequence);
-  const auto page = t.whole.events({.from = t.whole.next_offset(), .limit = 2});
+  const auto page = t.whole.events({.from = t.whole.stream_end({}), .limit = 2});
   CHECK(page.events.empty());
   CHECK(page.at_end);
   CHECK(page.waits);
+}
+
+TEST_CASE("shard router: a reader that catches up reads each event of a shard once, however small its pages are") {
+  three t;
+  for (std::uint64_t offset = 3; offset < 93; ++offset) t.tell(offset % 3, offset / 3);
+  numbers reads_from;
+  t.shards[0].on_events = [&](const event_query& q) { reads_from.push_back(q.from); };
+  event_query query{.limit = 10};
+  std::uint64_t expected = 3;
+  for (event_page page; !page.at_end; query.from = page.next, query.trail = page.trail)
+    for (page = t.whole.events(query); const auto& e : page.events) CHECK(e.offset == expected++);
+  CHECK(expected == 93);
+  CHECK(reads_from == numbers{0, 11, 21, 31});
 }
 
 TEST_CASE("shard router: a reader that is ahead of a shard misses none of its later events") {

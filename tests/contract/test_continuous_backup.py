@@ -52,6 +52,20 @@ def test_an_empty_node_restores_its_backup_when_it_starts(make_node, directory, 
     assert not (node.data / ".restore").exists()
 
 
+def test_idle_shards_do_not_make_a_backup_look_older_than_it_is(make_node, directory, tmp_path):
+    node = make_node({"backup.url": directory, "cluster.shards": 3})
+    place(node)
+    await_backup(node)
+    before_order = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3]
+    place(node)
+    nothing_under_way(node)
+    await_backup(node)
+    node.kill9()
+    said = run("restore", directory, "--data", tmp_path / "restored")
+    assert re.search(r"has the changes up to (\S+)Z", said.stdout)[1] >= before_order
+    assert "replay" not in said.stdout + said.stderr
+
+
 def test_an_empty_node_does_not_start_without_its_store(make_node, directory):
     said = refusal_of(make_node({"backup.url": directory / "unmounted"}, started=False))
     assert "create or mount it" in said and "backup.autoRestore=false" in said

@@ -935,12 +935,9 @@ TEST_CASE("router: a place of another history, or ahead of this one's end, is lo
   CHECK(std::get<response>(routed("3&id=", "", "application/x-ndjson").what).status == 400);  // a parse error takes precedence
 }
 
-TEST_CASE("router: given shards that have come differently far, then a place is lost only beyond the furthest") {
+TEST_CASE("router: a place beyond the end is lost, unless this node may only be behind") {
   setup s;
-  fake::facade slow, fast;
-  for (int i = 0; i < 3; ++i) fast.put("010", 1);  // the global offsets 3, 5 and 7
-  s.facade.parts = {&slow, &fast};
-  s.facade.put("010", 1);
+  for (int i = 0; i < 7; ++i) s.facade.put("010", 1);
   s.facade.lags = true;
   const auto status_after = [&](const char* target, const char* last_event_id, const char* read = "") {
     auto r = s.make(method::get, target);

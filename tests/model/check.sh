@@ -41,6 +41,7 @@ NO_WOUND              MUTUAL     has_no_deadlock
 REJOIN_AFTER_RESTART  MUTUAL     has_no_deadlock
 NO_INQUIRY            DUPLICATE  leaves_no_intent
 REPLY_BEFORE_SYNC     DUPLICATE  is_atomic
+VOTE_ON_EARLY_REPLY   NESTED     is_atomic
 VERDICT_BEFORE_SYNC   DUPLICATE  is_atomic
 CONFIRM_BEFORE_SYNC   DUPLICATE  is_atomic
 ABORT_ON_TIMEOUT      DUPLICATE  is_atomic

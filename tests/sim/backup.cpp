@@ -30,7 +30,7 @@ enum class store_fault : std::uint8_t { none, slow, refuses, loses_answers, cuts
 struct bucket {
   std::map<std::string, std::pair<std::string, std::uint64_t>> objects;  // with the number of its write
   std::uint64_t writes = 0;
-  std::optional<std::uint64_t> stalled_at;  // a write: listings end with it, and no other is accepted
+  std::optional<std::uint64_t> stalled_at;  // a write: listings of the first shard end with it, and no other is accepted
   std::uint64_t stalled_listings = 0;       // of all of the first shard
   std::vector<std::string> wrongly_removed;
 
@@ -64,8 +64,10 @@ class faulty_bucket final : public storage::object_store {
   }
   std::vector<std::string> list(const std::string& folder, const std::string& after) override {
     travel();
-    const auto listed_writes =
-        bucket_.stalled_at.value_or(bucket_.writes - (strikes(store_fault::lists_late) ? std::min<std::uint64_t>(bucket_.writes, 5) : 0));
+    const bool is_stalled = bucket_.stalled_at && folder.find("shard-0/") != std::string::npos;
+    const auto listed_writes = is_stalled
+                                   ? *bucket_.stalled_at
+                                   : bucket_.writes - (strikes(store_fault::lists_late) ? std::min<std::uint64_t>(bucket_.writes, 5) : 0);
     if (bucket_.stalled_at && folder.ends_with("shard-0/") && after.empty()) ++bucket_.stalled_listings;
     std::vector<std::string> keys;
     for (const auto& [key, object] : bucket_.objects)
@@ -199,7 +201,9 @@ class backup_check {
                                                                                 shards,
                                                                                 clock,
                                                                                 clock,
-                                                                                {3, [&life] { return life.random(); }, pause}});
+                                                                                {3, [&life] { return life.random(); }, pause},
+                                                                                1,
+                                                                                [&m] { return m.member->facade().next_offset(); }});
     const auto repeat = [&](std::function<void()> work) {
       life.start_task([pause, work = std::move(work)] {
         while (pause(storage::backup_scheduler::send_interval)) work();

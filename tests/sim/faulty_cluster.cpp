@@ -14,6 +14,7 @@ namespace {
 
 // The 400 ms in which a fast node grants no vote are 256 ms on a slow node: just longer than a lease.
 constexpr std::int64_t slow_percent = 80, fast_percent = 125;
+constexpr std::uint64_t quiet_moments = 200;  // each shard is left alone for a third of the time, so that faults also meet it quiescent
 constexpr std::string_view counter_key = "simulated counter";  // in the table of the nodes' rows, which actors do not read
 
 std::uint64_t counter_at(cluster::shard_host& host) {
@@ -67,6 +68,7 @@ void faulty_cluster::use(machine& m, shard_id shard) {
   had_replica_.emplace(m.index, shard);
   const bool leads = host.leads();
   if (leads && cluster_.now() % 10 == 0) check_leader(m, shard);  // a view is too costly for each moment
+  if ((cluster_.now() / quiet_moments + shard) % 3 == 0) return;
   if (random_.one_in(leads ? 2 : 10))
     host.await_linearizable([this, &m, &host, &c, shard, least = c.seen, asked_at = cluster_.now()](const std::optional<rejection>& why) {
       if (why || !host.has_replica()) return;

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -199,12 +200,6 @@ class unreplicated_shards final : public shard_site {
     at.node->node().ask(std::move(r), std::move(on_answer));
   }
   shard_stores back_up(const std::function<void()>& meanwhile) override {
-    std::uint64_t furthest = 0;
-    for (auto& m : machines_) furthest = std::max(furthest, m.node->node().next_offset());
-    for (auto& m : machines_) {
-      m.node->node().skip_to(furthest);
-      while (m.node->commit()) {}
-    }
     shard_stores copies;
     for (auto& m : machines_) {
       for (auto steps = random_.below(1000); steps > 0; --steps) meanwhile(), take_step();
@@ -299,6 +294,7 @@ class replicated_shards final : public shard_site {
       : shard_site(plan.shards),
         random_(plan.seed),
         broken_(plan.broken),
+        found_(out.found),
         restored_(std::move(restored)),
         cluster_({.system = std::make_shared<const system_declaration>(people_who_call()),
                   .actors = settings,
@@ -313,6 +309,8 @@ class replicated_shards final : public shard_site {
     if (cluster_->take_step(random_, 10)) return;
     now_ += moment;
     cluster_.run_briefly();
+    if (auto& m = any(); random_.one_in(5) && has_ended(reading_) && m.runs() && !m.stopping.valid())
+      reading_ = m.life->start_task([this, &m] { read_events(m.member->facade()); });
   }
   testing::virtual_node* actors_of(shard_id shard) override { return cluster_->actors_of(shard); }
   void ask(command_request r, response_handler on_answer) override {
@@ -335,9 +333,27 @@ class replicated_shards final : public shard_site {
       return !lacks.empty() ? lacks : cluster_->has_work() ? "somebody still works" : actors_lack();
     });
     cluster_.check();
+    check_events_read();
   }
 
  private:
+  // A failure ends the task with its exception, and the next read begins at the same place.
+  void read_events(const system_facade& facade) {
+    const auto page = facade.events(next_read_);
+    for (const auto& e : page.events) offsets_read_.push_back(e.offset);
+    next_read_.from = page.next;
+  }
+  void check_events_read() {
+    std::set<std::uint64_t> recorded;
+    for (shard_id shard = 0; shard < shards_; ++shard)
+      for (const auto& r : read_journal(*actors_of(shard)->disk(), people_who_call()))
+        for (std::size_t i = 0; i < r.events.size(); ++i) recorded.insert((r.sequence + i) * shards_ + shard);
+    await([&] { return recorded.empty() || next_read_.from > *recorded.rbegin() ? "" : "a reader of events is held back"; });
+    found_.expect(std::ranges::equal(offsets_read_, recorded), "a reader has got ", offsets_read_.size(), " of ", recorded.size(),
+                  " events, or in another order");
+    await([this] { return has_ended(reading_) && !cluster_->has_work() ? actors_lack() : "somebody still works"; });
+  }
+
   // Retries until a backup succeeds despite the faults.
   std::filesystem::path take_backup(const std::function<void()>& meanwhile) {
     const auto made = std::make_shared<std::filesystem::path>();
@@ -388,7 +404,11 @@ class replicated_shards final : public shard_site {
 
   testing::rng random_;
   const std::optional<shards_canary> broken_;
+  violations& found_;
   shard_stores restored_;
+  event_query next_read_;
+  std::vector<std::uint64_t> offsets_read_;
+  std::shared_future<void> reading_;
   const tests::temporary_directory backups_{testing::scratch_root()};
   faulty_cluster cluster_;
 };

@@ -7,6 +7,7 @@
 // - Each chain is recorded whole or not at all, and no ask is carried out twice.
 // - No effect precedes its cause, in the merged events of all shards or in a view.
 // - No acknowledged change is lost.
+// - With replicas: a reader of the merged events, which moves from node to node, gets each event once and in order.
 #pragma once
 
 #include <cstdint>

@@ -157,4 +157,5 @@ pub struct Status {
     pub committed: u64,
     pub last: u64,
     pub role: u8,
+    pub is_replicated: bool,
 }

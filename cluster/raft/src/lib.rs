@@ -86,6 +86,13 @@ pub unsafe extern "C" fn crema_raft_tick(h: *mut Handle) {
 /// # Safety
 /// See crema_raft_open.
 #[no_mangle]
+pub unsafe extern "C" fn crema_raft_skip_ticks(h: *mut Handle, ticks: u32, silence_max: u32) {
+    (*h).replica.skip_ticks(ticks as usize, silence_max as usize);
+}
+
+/// # Safety
+/// See crema_raft_open.
+#[no_mangle]
 pub unsafe extern "C" fn crema_raft_defer_elections(h: *mut Handle, yes: bool) {
     (*h).replica.defer_elections(yes);
 }

@@ -156,6 +156,16 @@ impl Replica {
         }
     }
 
+    pub fn skip_ticks(&mut self, ticks: usize, silence_max: usize) {
+        self.silent_ticks = self.silent_ticks.saturating_sub(ticks);
+        let raft = &mut self.node.raft;
+        raft.election_elapsed = (raft.election_elapsed + ticks).min(silence_max);
+        if raft.state == StateRole::Leader {
+            let id = raft.id;
+            raft.mut_prs().quorum_recently_active(id); // forgets who was active, so that the next check counts from here
+        }
+    }
+
     /// Called before campaigning. raft-rs applies a membership change once it knows that it is committed, and a power failure loses that
     /// knowledge. The replica would then ask former members for votes, of whom no majority may be left.
     fn use_newest_members(&mut self) {
@@ -215,7 +225,18 @@ impl Replica {
             };
             m.entries[0].data = self.name_read(read);
         }
+        let log = &self.node.raft.raft_log;
+        let is_notice = m.get_msg_type() == MessageType::MsgAppend
+            && m.entries.is_empty()
+            && m.commit > log.committed
+            && (m.term, m.index, m.index) == (self.node.raft.term, log.last_index(), log.persisted);
+        let (queued, index) = (self.node.raft.msgs.len(), m.index);
         let heard = self.node.step(m);
+        // A notice of a commit needs no answer: this replica has acknowledged the entries. If that was lost, the leader's next message
+        // for them is no news, and is answered.
+        if is_notice && matches!(&self.node.raft.msgs[queued..], [answer] if !answer.reject && answer.index == index) {
+            self.node.raft.msgs.pop();
+        }
         if self.node.raft.raft_log.unstable.snapshot.is_some() {
             self.committed_members = None; // raft-rs has the snapshot's
         }
@@ -437,6 +458,7 @@ impl Replica {
             committed: raft.raft_log.committed,
             last: raft.raft_log.last_index(),
             role,
+            is_replicated: self.is_leader() && raft.prs().iter().all(|(_, p)| p.matched == raft.raft_log.last_index()),
         }
     }
 }

@@ -66,6 +66,7 @@ void time_series::take(const reading& r, totals& t, point& p) const {
     t.commits += static_cast<double>(r.count);
     t.commit_seconds += r.value;
   }
+  if (r.name == "crema_journal_events_total") t.events += r.value;
   if (r.name == "crema_restarts_total") t.restarts += r.value;
   if (r.name == "crema_dead_letters_total") t.dead_letters += r.value;
   if (r.name == "crema_active_aggregates") at(p, series_id::active) += r.value;
@@ -86,14 +87,13 @@ void time_series::compare(const totals& now, const totals& before, double second
     at(p, series_id::commit_ms) = 1000 * (now.commit_seconds - before.commit_seconds) / (now.commits - before.commits);
 }
 
-void time_series::add(const std::vector<reading>& all, std::uint64_t next_offset, const process_usage& process, moment now) {
+void time_series::add(const std::vector<reading>& all, const process_usage& process, moment now) {
   totals t;
   auto p = nothing_known();
   at(p, series_id::queue) = at(p, series_id::active) = 0;
   for (const auto& r : all) take(r, t, p);
   at(p, series_id::memory_mb) = process.memory_bytes / 1e6;
   t.cpu_seconds = process.cpu_seconds;
-  t.events = static_cast<double>(next_offset);
 
   const std::lock_guard lock(mutex_);
   if (!points_.empty()) {

@@ -58,8 +58,8 @@ class time_series {
   /// `system`: its label in metrics, and the first segment of its paths; empty: it is the only one.
   explicit time_series(std::string system) : system_(std::move(system)) {}
 
-  /// `next_offset`: of the system's events. Missed intervals are recorded as unknown.
-  void add(const std::vector<reading>& all, std::uint64_t next_offset, const process_usage& process, moment now);
+  /// Missed intervals are recorded as unknown.
+  void add(const std::vector<reading>& all, const process_usage& process, moment now);
 
   /// The latest points, at most `points`.
   shown last(std::size_t points) const;

@@ -29,10 +29,12 @@
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/global_view.hpp"
 #include "storage/tables/history.hpp"
 #include "storage/tables/open_items.hpp"
 #include "storage/tables/reference_part.hpp"
 #include "storage/tables/restore_marks.hpp"
+#include "storage/tables/stored_books.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {
@@ -211,7 +213,7 @@ class checked_log {
   restore_report report_;
 };
 
-// Brings all shards to the same sequence. The next restore would omit records beyond the common end.
+// Brings all shards to the same sequence. So no later record precedes a restored one in the merged order.
 void end_equally(std::deque<replay>& shards, timestamp at) {
   journal_record last;
   last.at = at;
@@ -248,21 +250,9 @@ omitted_events events_behind_cut(const data_source& from, const type_catalog& ty
   return events;
 }
 
-// The sequence that all shards have reached may lie within a chain. That shard is then read up to the chain's last step.
-data_source cut_between_chains(data_source from, const system_declaration& system) {
+data_source checked_and_cut(data_source from, const system_declaration& system) {
   check_source(from, system);
-  if (!from.cut.ends.empty() || from.size() == 1) return from;
-  const auto types = system.catalog();
-  const auto common = merged_log(from).end_of(0);
-  for (shard_id shard = 0; shard < from.size(); ++shard) {
-    auto& end = from.cut.ends.emplace_back(common);
-    journal_follower(types, common).scan(*from[shard]->read(), [&](const raw_record& raw) {
-      const auto r = raw.intact() ? decode_body(raw.sequence, raw.partition, raw.body, types) : journal_record{};
-      if (!r.root || r.root->shard != shard || r.root->sequence >= common) return false;
-      end = r.sequence + 1;
-      return true;
-    });
-  }
+  if (from.cut.ends.empty()) from.cut = choose_cut(from, system);
   return from;
 }
 
@@ -273,7 +263,7 @@ class conversion {
   using writer = std::function<void(batched_record)>;
 
   conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
-      : from_(cut_between_chains(from, system)), system_(system), upto_(upto), job_(job) {
+      : from_(checked_and_cut(from, system)), system_(system), upto_(upto), job_(job) {
     const auto last = from.back()->read();  // the first may be the coordination shard, which has no schema
     change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*last, system) || has_split_changed(*last, system)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
@@ -408,7 +398,6 @@ class conversion {
 
   // A sender consumes a message or a verdict at a later sequence than its receiver records it. A receiver drops what it has already.
   bool may_be_lost(const outbox_ref& consumed, const journal_record& by) const {
-    if (from_.cut.ends.empty()) return false;
     if (consumed.is_open_record()) return by.skips() && by.sequence >= std::ranges::min(from_.cut.ends);
     const auto to = destination_shard(consumed.where);
     return to && by.sequence >= from_.cut.ends.at(*to) && consumed.id.sequence != by.sequence;
@@ -427,8 +416,9 @@ class conversion {
   // Behind a target, the journal may be damaged, so it is not read.
   void list_lost_events() {
     if (upto_.sequence) {
-      const auto goes_on = [&](const store* s) { return next_sequence(*s->read()) - 1 > report_.last_offset / from_.size(); };
-      if (std::ranges::any_of(from_, goes_on) || merged_log(from_).end_offset() > report_.last_offset + 1)
+      std::uint64_t last = 0;
+      for (std::size_t s = 0; s < from_.size(); ++s) last = std::max(last, (next_sequence(*from_[s]->read()) - 1) * from_.size() + s);
+      if (last > report_.last_offset)
         report_.not_kept.push_back("the events after offset " + std::to_string(report_.last_offset) + " (--to)");
     } else if (const auto events = events_behind_cut(from_, types_).count; events > 0) {
       report_.not_kept.push_back(std::to_string(events) + " events that were recorded after the last moment at which the shards agree");
@@ -460,6 +450,37 @@ class conversion {
   restore_report report_;
 };
 
+// Whether each shard has all that another one has taken from it, or has seen it receive. A shard's sequence is never behind such a thing.
+bool shards_agree(const data_source& from, const system_declaration& system) {
+  const auto types = system.catalog();
+  std::vector<std::unique_ptr<snapshot>> now;
+  std::vector<std::uint64_t> ends;
+  for (const auto* const s : from) ends.push_back(next_sequence(*now.emplace_back(s->read())));
+  if (ends != from.cut.ends || !from.cut.inconsistencies.empty()) return false;
+  const auto common = std::ranges::min(ends);
+  if (common == std::ranges::max(ends)) return true;
+  for (const auto& s : now) {
+    if (!read_open_records(*s, types).empty()) return false;  // its verdict may have been confirmed
+    const auto books = stored_books::read(*s, system);
+    for (shard_id peer = 0; books && peer < books->peers.size(); ++peer)
+      if (books->peers[peer].position > ends[peer]) return false;
+  }
+  for (const auto& view : system.views) {
+    if (!view.is_global()) continue;
+    global_view rows(view, *from[view.first_shard(static_cast<shard_id>(from.size()))], types, 0);
+    for (shard_id shard = 0; shard < from.size(); ++shard)
+      if (rows.sources().position(shard) > ends[shard]) return false;
+  }
+  for (merged_log log(from, common); const auto next = log.next();) {
+    if (!next->raw.intact()) return false;
+    for (const auto& sent : decode_body(next->raw.sequence, next->raw.partition, next->raw.body, types).consumed)
+      if (const auto to = sent.is_open_record() ? std::nullopt : destination_shard(sent.where);
+          to && read_arrivals(*now.at(*to), next->shard, types.contexts[sent.where.context]) < sent.id)
+        return false;
+  }
+  return true;
+}
+
 // Throws needs_replay where a replay would lead to other data than these.
 void require_nothing_to_change(const data_source& from, const system_declaration& system) {
   for (const auto* const s : from) {
@@ -469,8 +490,8 @@ void require_nothing_to_change(const data_source& from, const system_declaration
     if (!is_coordination_shard(system, read_shard_position(*now).shard) && stored_digest(*now) != declaration_digest(system))
       throw needs_replay("the backup is from another version of the system");
     if (being_created(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
-    if (next_sequence(*now) != next_sequence(*from.front()->read())) throw needs_replay("the shards end at different offsets");
   }
+  if (!shards_agree(checked_and_cut(from, system), system)) throw needs_replay("the shards were copied at different moments");
 }
 
 // Reading a value compares its checksum.

@@ -38,6 +38,7 @@ class network::port final : public cluster::peer_transport {
   bool send(const std::string& node, std::uint32_t channel, std::string message) override {
     const auto p = peers_.find(node);
     if (all_.ports_[node_] != this || p == peers_.end() || !p->second.state.up) return false;
+    if (all_.writing_.emplace(node_, p->second.node).second) ++all_.writes_;
     const auto delay = all_.delays_.find({node_, p->second.node});
     all_.wires_.send({node_, p->second.node, std::move(message), channel}, all_.now_ + (delay == all_.delays_.end() ? 0 : delay->second));
     return true;
@@ -127,6 +128,7 @@ void network::detach(std::size_t node) {
 }
 
 void network::run_briefly() {
+  writing_.clear();
   for (auto& d : wires_.arrivals(++now_))
     if (auto* const to = ports_[d.to]) to->inbox.push_back(std::move(d));
   transfers_.remove_if([this](const transfer& t) {

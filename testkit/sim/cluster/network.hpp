@@ -6,6 +6,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,8 @@ class network {
   void repair();
   /// Stops random loss, duplication and reordering.
   void make_reliable();
+  /// So far. The messages from one node to another in one moment count once, as the transport would write them together.
+  std::uint64_t writes() const noexcept { return writes_; }
 
   std::chrono::milliseconds file_time = moment;  ///< the duration of a snapshot transfer
 
@@ -63,7 +66,8 @@ class network {
   std::vector<std::string> names_;
   std::map<std::pair<std::size_t, std::size_t>, std::uint64_t> delays_;
   std::list<transfer> transfers_;
-  std::uint64_t now_ = 0, lives_ = 0;
+  std::set<std::pair<std::size_t, std::size_t>> writing_;  // in this moment
+  std::uint64_t now_ = 0, lives_ = 0, writes_ = 0;
   bool is_reliable_ = false;
 };
 

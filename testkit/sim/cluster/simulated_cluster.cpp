@@ -35,6 +35,14 @@ void commit_batch(actors::journal& journal, process& life) {
   while (journal.is_committing() && life.wait(woken->get_future(), cluster::environment::no_limit));
 }
 
+bool has_lingered(simulated_cluster::seat& s) {
+  const auto linger = s.actors.shared().journal.linger();
+  if (!linger) return false;
+  const auto now_ms = s.actors.clock().steady_ms();
+  s.commits_at_ms = std::min(now_ms + linger->count(), s.commits_at_ms.value_or(INT64_MAX));
+  return now_ms >= s.commits_at_ms;
+}
+
 auto common_rows(const storage::store& state) {
   std::map<std::pair<storage::table, std::string>, std::string> all;
   const auto now = state.read();
@@ -229,10 +237,11 @@ bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint6
   for (std::size_t i = 0; i < m.seats.size(); ++i) {
     auto& s = m.seats[(first + i) % m.seats.size()];
     if (!s.runs) continue;
-    const bool can_commit =
-        has_ended(s.commit) && now_ >= m.commits_from && s.actors.node().runs() && s.actors.shared().journal.depth() > 0;
+    const bool can_commit = has_ended(s.commit) && now_ >= m.commits_from && s.actors.node().runs() &&
+                            (plan_.journals_linger ? has_lingered(s) : s.actors.shared().journal.depth() > 0);
     if (!(can_commit && schedule.one_in(commit_one_in)) && run_random_actor(s.actors, schedule)) return true;
     if (!can_commit) continue;
+    s.commits_at_ms.reset();
     s.commit = m.life->start_task([&m, &s]() noexcept { commit_batch(s.actors.shared().journal, *m.life); });
     break;
   }

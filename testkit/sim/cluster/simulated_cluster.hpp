@@ -26,7 +26,8 @@ class simulated_cluster {
     explicit seat(std::shared_ptr<const system_declaration> system) : actors(std::move(system), {}, nullptr) {}
     testing::virtual_node actors;
     bool runs = false;
-    std::shared_future<void> commit;  ///< the task of their journal
+    std::shared_future<void> commit;            ///< the task of their journal
+    std::optional<std::int64_t> commits_at_ms;  ///< only with plan::journals_linger; by their steady clock
   };
   struct machine {
     std::size_t index = 0;
@@ -64,6 +65,7 @@ class simulated_cluster {
     http::server_settings server = {};
     std::function<void(machine&, cluster::member_dependencies&)> before_start = {};
     std::vector<std::string> microservices = {};  ///< by node, as in node_row; empty: the system is not split
+    bool journals_linger = false;                 ///< deferrable steps wait as long as on a real node; else they commit at any time
   };
   static constexpr auto never = ~std::uint64_t{0};
 

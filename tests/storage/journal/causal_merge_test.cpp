@@ -16,6 +16,7 @@ record_ptr record_of(shard_id shard, std::uint64_t sequence, std::int64_t at_ms,
   r->sequence = sequence;
   r->at = {at_ms};
   r->causes = std::move(causes);
+  r->events = {small::filled(1)};
   return r;
 }
 
@@ -75,6 +76,21 @@ TEST_CASE("causal merge: at the limit of deferred records, their source waits as
   add_all(merge, 1, {record_of(1, 1, 2)});
   add_all(merge, 0, {});
   CHECK(merge.take(100'000).size() == effects.size() + 1);
+}
+
+TEST_CASE("causal merge: no source is asked because of a record without events, and an ignored one never is") {
+  causal_merge merge(3);
+  merge.ignore(2);
+  add_all(merge, 1, {});
+  auto bookkeeping = *record_of(0, 1, 10);
+  bookkeeping.events.clear();
+  add_all(merge, 0, {std::make_shared<journal_record>(bookkeeping)});
+  CHECK(released_by(merge) == "0:1 ");
+
+  add_all(merge, 0, {record_of(0, 2, 20, {{2, 7}})});
+  CHECK_FALSE(merge.awaits(2));
+  add_all(merge, 1, {});
+  CHECK(released_by(merge) == "0:2 ");
 }
 
 }  // namespace crema::causal_merge_test

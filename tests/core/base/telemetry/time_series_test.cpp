@@ -13,13 +13,12 @@ struct kept {
   metrics m;
   time_series h;
   std::int64_t at_ms = 0;
-  std::uint64_t next_offset = 1;
   process_usage process;
 
   explicit kept(std::string system = {}) : h(std::move(system)) {}
   void take(std::int64_t after_ms = 5000) {
     at_ms += after_ms;
-    h.add(m.read(), next_offset, process, {1'000'000 + at_ms, at_ms});
+    h.add(m.read(), process, {1'000'000 + at_ms, at_ms});
   }
   void answer(const std::string& route, const std::string& status, double seconds, int times = 1) {
     m.make_counter("crema_http_requests_total", "", {{"route", route}, {"method", "GET"}, {"status", status}}).add(times);
@@ -36,7 +35,7 @@ TEST_CASE("time series: rates are per second, between one point and the next") {
   CHECK(std::isnan(k.last(series_id::requests)));  // the first reading has no interval
   k.answer("/orders", "201", 0.003, 40);
   k.answer("/orders/{id}", "500", 0.2, 10);
-  k.next_offset += 100;
+  k.m.make_counter("crema_journal_events_total", "").add(100);
   k.process = {50e6, 2.5};
   k.m.make_histogram("crema_journal_commit_seconds", "", latency_bounds()).observe(0.004);
   k.m.make_counter("crema_restarts_total", "", {{"context", "a"}}).add(5);

@@ -146,18 +146,22 @@ TEST_CASE("backup copy: what a replay would change is not copied") {
   CHECK_THROWS_WITH(copy(backup_after(), {}, system), Catch::Contains("another version"));
 }
 
-TEST_CASE("backup copy: shards that end at different offsets are not copied") {
+TEST_CASE("backup copy: shards are not copied if one lacks the cause of another's record") {
   std::vector<std::unique_ptr<store>> shards;
   for (shard_id s = 0; s < 2; ++s) {
     hand h(*shards.emplace_back(make_memory_store()));
-    for (shard_id id = 0; id <= s; ++id) h.write(hand::step(cups, id + 1, {made("010", 1)}));
+    for (shard_id id = 0; id <= 2 * s; ++id) {
+      auto r = hand::step(cups, id + 1, {made("010", 1)});
+      if (id == 2) r.causes = {{0, 2}};
+      h.write(std::move(r));
+    }
     const auto tx = shards.back()->write();
     put_shard_position(*tx, {s, 2});
     put_state_position(*tx, {.copy_of = 1});
     tx->commit();
   }
   CHECK_THROWS_WITH(restore_by_copy(data_source(shards), {}, {}, options(), the_system(), new_history, two_cores, {}),
-                    Catch::Contains("end at different offsets"));
+                    Catch::Contains("at different moments"));
 }
 
 }  // namespace crema::backup_copy_test

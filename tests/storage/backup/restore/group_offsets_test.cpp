@@ -39,7 +39,7 @@ shards with_events() {
   return one;
 }
 
-shards restored(const shards& from, std::size_t count, const restore_target& upto = {}, restore_report* report = nullptr) {
+shards restored(const auto& from, std::size_t count, const restore_target& upto = {}, restore_report* report = nullptr) {
   shards to(count);
   for (auto& s : to) s = make_memory_store();
   const auto planned = plan_restore(data_source(from), the_system(), upto, quiet, static_cast<shard_id>(count));
@@ -142,9 +142,10 @@ TEST_CASE("group offsets: given a restore up to an event, then a group resumes a
 TEST_CASE("group offsets: given a backup with shards at different positions, then a group keeps its offset, and the rest is listed") {
   const auto three = restored(with_events(), 3);
   commit(three, of_cups, 0);
-  put_note(*three[0], std::string(next_sequence_key()), number_key(118));  // before the last cup, which is in shard 1
+  data_source backup(three);
+  backup.cut.ends.assign(3, 118);  // before the last cup, which is in shard 1
   restore_report report;
-  CHECK(unread(restored(three, 3, {}, &report), of_cups).empty());
+  CHECK(unread(restored(backup, 3, {}, &report), of_cups).empty());
   CHECK_THAT(to_text(report), Catch::Contains(" events that were recorded after the last moment at which the shards agree"));
 }
 

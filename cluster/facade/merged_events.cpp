@@ -1,0 +1,68 @@
+#include "cluster/facade/merged_events.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace crema::cluster {
+
+namespace {
+
+// Of all shards on other nodes together. Each read of one takes several round trips.
+constexpr std::uint32_t events_read_ahead_max = 8192;
+
+struct shard_events {
+  event_page page;
+  std::size_t taken = 0;
+  std::uint32_t limit = 0;  // of its last read
+
+  bool has_event() const noexcept { return taken < page.events.size(); }
+  std::uint64_t position() const noexcept { return has_event() ? page.events[taken].offset : page.next; }
+};
+
+struct merge_cursor final : event_cursor {
+  std::uint64_t next = 0;
+  std::vector<shard_events> shards;
+};
+
+}  // namespace
+
+event_page merged_events(const event_query& query, shard_range shards, const event_sources& sources) {
+  auto cursor = std::dynamic_pointer_cast<merge_cursor>(query.trail);
+  if (!cursor || cursor->next != query.from) (cursor = std::make_shared<merge_cursor>())->shards.resize(shards.count);
+  auto& parts = cursor->shards;
+  shard_mask was_read;
+  const auto read = [&](shard_id i) {
+    auto wanted = query;
+    wanted.trail.reset();
+    wanted.from = std::max(query.from, parts[i].page.next);
+    if (sources.is_remote(shards.first + i))
+      wanted.limit = std::max(query.limit, std::min(2 * parts[i].limit, events_read_ahead_max / shards.count));
+    parts[i] = {sources.read(shards.first + i, wanted), 0, wanted.limit};
+    was_read.set(i);
+  };
+  const auto first = [&] { return std::ranges::min_element(parts, {}, &shard_events::position); };
+
+  event_page all;
+  for (auto at = first(); all.events.size() < query.limit || !at->has_event(); at = first()) {
+    const auto i = static_cast<shard_id>(at - parts.begin());
+    if (at->has_event()) {
+      all.events.push_back(std::move(at->page.events[at->taken++]));
+    } else if (!was_read[i]) {
+      read(i);
+    } else {
+      all.at_end = at->page.at_end;  // only the shard that is furthest behind can let the reader advance
+      break;
+    }
+  }
+  all.next = cursor->next = std::max(first()->position(), all.events.empty() ? query.from : all.events.back().offset + 1);
+  if (!all.at_end) all.trail = cursor;
+  for (shard_id i = 0; all.at_end && !all.waits && i < shards.count; ++i) {
+    if (!parts[i].has_event() && !was_read[i]) read(i);
+    all.waits = parts[i].has_event() || !parts[i].page.at_end;
+  }
+  return all;
+}
+
+}  // namespace crema::cluster

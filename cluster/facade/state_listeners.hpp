@@ -1,0 +1,27 @@
+#pragma once
+
+#include <functional>
+#include <list>
+#include <memory>
+#include <mutex>
+
+#include "core/ports/event_port.hpp"
+
+namespace crema::cluster {
+
+/// Subscribers that are woken when the state advances. Thread-safe.
+class state_listeners {
+ public:
+  std::unique_ptr<subscription> add(std::function<void()> wake);
+  void wake();
+  bool empty() const;
+
+ private:
+  struct list {
+    std::mutex mutex;
+    std::list<std::function<void()>> all;
+  };
+  const std::shared_ptr<list> list_ = std::make_shared<list>();
+};
+
+}  // namespace crema::cluster
