@@ -380,7 +380,9 @@ std::optional<std::uint64_t> backup_writer::expire(std::uint64_t now_ms, std::ch
   if (!needed) return std::nullopt;
   if (!stored.has_end_marker()) mark_ends(parts_.objects, folder_);  // a bucket's own expiry removes them
   const auto keep_from_ms = now_ms - std::min(now_ms, static_cast<std::uint64_t>(retention.count()));
-  auto keys = stored.expired(needed->base, keep_from_ms);
+  // After a late listing, this writer may have continued an older branch, which will be the furthest one.
+  const auto* const own_base = own.tip ? stored.complete_base(own.tip->base) : nullptr;
+  auto keys = stored.expired(own_base != nullptr && own_base->at_ms < needed->base.at_ms ? *own_base : needed->base, keep_from_ms);
   std::ranges::move(stored.superseded(needed->batches.back()), std::back_inserter(keys));
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
