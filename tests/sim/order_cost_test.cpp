@@ -92,14 +92,14 @@ TEST_CASE("order cost: on three nodes, it does not depend on the number of shard
   const auto shards = GENERATE(shard_id{1}, shard_id{24});
   const auto order = shop(cafeteria(3, shards)).cost_of_order();
   CAPTURE(shards);
-  CHECK(order.commits <= 3);
-  CHECK(order.writes <= 13);
+  CHECK(order.commits <= 2);
+  CHECK(order.writes <= (shards == 1 ? 10.5 : 13));
 }
 
 TEST_CASE("order cost: as five microservices and a gateway") {
   const auto order = shop(cafeteria(0, 1, true)).cost_of_order();
-  CHECK(order.commits <= 9);
-  CHECK(order.writes <= 46);
+  CHECK(order.commits <= 8);
+  CHECK(order.writes <= 43.5);
 }
 
 TEST_CASE("order cost: idle nodes commit nothing, and send one heartbeat to each other, however many shards they have") {
