@@ -53,7 +53,7 @@ if [[ -z $all$soak ]]; then
   test_and_exit "$build/release" -L default
 fi
 
-say "Step 1 of 3: building. On two cores, the first run of --all takes more than an hour, and --soak several hours."
+say "Step 1 of 3: building. On two cores, the first run of --all takes up to an hour, and --soak several hours."
 if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_dir/tools/install-deps.sh" all; fi
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
 installing=$!
