@@ -1,7 +1,7 @@
 # All services are reachable only from this machine.
 #   docker compose up                      one node, http://127.0.0.1:8080
 #   docker compose --profile cluster up    three nodes that serve one system, behind the same address
-#   docker compose --profile services up   the cafeteria as five microservices, behind a gateway at the same address
+#   docker compose --profile services up   the cafeteria as five microservices, behind a gateway at the same address, with the UIs below
 #   docker compose --profile observe up    one node with UIs for its traces and metrics: docs/observe.md
 # Run one profile at a time, because they share that address. To stop it, replace `up` with `down`. With the cluster:
 #   docker compose kill n1                 the other nodes keep serving
@@ -10,7 +10,7 @@
 #   docker compose kill drink              orders go on, and `docker compose start drink` makes their drinks
 #   docker compose exec gateway crema fault add payment --kind slow --delay 3000
 # Debian's podman-compose knows no profiles. Name the services: podman-compose up crema, up haproxy, up traced grafana, or
-# up gateway order payment sale drink customercenter.
+# up gateway order payment sale drink customercenter grafana.
 x-confined: &confined
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -119,6 +119,7 @@ services:
       CREMA_FAULTS__ENABLED: "true"
       CREMA_HTTP__MANAGEMENT_TOKEN: ${CREMA_TOKEN:-drill} # fault injection requires one
       CREMA_TOKEN: ${CREMA_TOKEN:-drill} # for commands in the container
+      CREMA_TRACE__OTLP__URL: http://jaeger:4318/v1/traces
     ports: ["127.0.0.1:${CREMA_PORT:-8080}:8080"]
     volumes: ["gateway:/data", "certificates:/certificates:ro"]
 
@@ -193,13 +194,13 @@ services:
   jaeger:
     <<: *confined
     image: jaegertracing/jaeger:2.13.0
-    profiles: [observe]
+    profiles: [observe, services]
     ports: ["127.0.0.1:${JAEGER_PORT:-16686}:16686"]
 
   prometheus:
     <<: *confined
     image: prom/prometheus:v3.5.0
-    profiles: [observe]
+    profiles: [observe, services]
     ports: ["127.0.0.1:${PROMETHEUS_PORT:-9090}:9090"]
     volumes:
       - ./deploy/observe/prometheus.yml:/etc/prometheus/prometheus.yml:ro
@@ -209,7 +210,7 @@ services:
   grafana:
     <<: *confined
     image: grafana/grafana:12.4.11
-    profiles: [observe]
+    profiles: [observe, services]
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"

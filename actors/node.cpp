@@ -38,7 +38,7 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health.hpp"
+#include "core/queries/health_report.hpp"
 #include "core/values/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
@@ -229,6 +229,8 @@ void node::start() {
     copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, shared_->time,
                                             given_.shard_map);
   shared_->unpurged_copy = std::bind_front(&node::unpurged_copy, this);
+  leader_period_ =
+      given_.traces->begin_period(static_cast<std::uint16_t>(settings_.place.shard), shared_->first_sequence, given_.time->steady_us());
   *root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   caf::logger::set_current_actor_system(nullptr);  // another thread may stop the node
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_, [this] { return duties(); }));
@@ -271,6 +273,7 @@ void node::stop() {
   shared_->transactions.clear();
   actors_.reset();
   journal_->drop_queue();
+  given_.traces->end_period(leader_period_, journal_->durable(), given_.time->steady_us());
   if (given_.install_commit_hook) given_.install_commit_hook({});
 }
 
@@ -537,20 +540,17 @@ std::unique_ptr<subscription> node::subscribe(std::function<void()> wake) {
 
 std::string_view node::history() const noexcept { return shared_ ? std::string_view(shared_->history) : std::string_view(); }
 
-json node::health() const {
-  auto all = health_report(*shared_, *guarded_, recovered_);
-  add_services_health(all, *shared_);
-  add_builds_health(all, readable_builds(*given_.store));
-  add_states_health(all, *shared_);
-  add_losses_health(all, *given_.store);
-  add_shards_health(all, *shared_);
-  add_duties(all, duties(), shared_->time.wall());
-  if (copier_) all["viewCopy"] = copier_->health();
-  return all;
+health_report node::health() const {
+  auto report = shard_health(*shared_, *guarded_, ready() || recovered_, dead_letter_counts_);
+  if (!copier_) return report;
+  report.add_duty(copier_->duty(), shared_->time.wall());
+  report.details["viewCopy"] = copier_->health();
+  return report;
 }
 
 std::vector<telemetry::duty> node::duties() const {
-  auto all = duties_report(*shared_);
+  std::vector<telemetry::duty> all;
+  for (auto& of_shard : duties_report(*shared_)) all.push_back(std::move(of_shard.duty));
   if (copier_) all.push_back(copier_->duty());
   return all;
 }
@@ -581,9 +581,9 @@ void node::survey_actors(const actor_filter& filter, std::function<void(json)> d
 
 json node::traces(std::string_view trace_id) const { return recent_spans(*given_.traces, trace_id); }
 
-json node::causal_tree(std::uint16_t context, std::uint64_t id) const {
-  const auto forest = queries_.query([&](const auto& now) { return read_causes(*shared_, now, context, id); });
-  return causal_tree_report(*shared_, forest.value_or(storage::causal_forest{}), context, id);
+std::unique_ptr<causal_tree_draft> node::causal_tree(std::uint16_t context, std::uint64_t id) const {
+  auto forest = queries_.query([&](const auto& now) { return read_causes(*shared_, now, context, id); });
+  return draft_causal_tree(*shared_, std::move(forest).value_or(storage::causal_forest{}), context, id);
 }
 
 json node::holds(std::optional<std::uint16_t> context) const {

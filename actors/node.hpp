@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 
+#include "actors/reports/dead_letter_counts.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/faults.hpp"
 #include "actors/runtime/guarded_clock.hpp"
@@ -115,12 +116,12 @@ class node final : public shard_facade {
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   bool ready() const noexcept override;
   bool live() const noexcept override;
-  nlohmann::json health() const override;
+  health_report health() const override;
   nlohmann::json cluster_status() const override;
   nlohmann::json inspect(std::string_view report) const override;
   void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;
   nlohmann::json traces(std::string_view trace_id) const override;
-  nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override;
+  std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t context, std::uint64_t id) const override;
   nlohmann::json holds(std::optional<std::uint16_t> context) const override;
   nlohmann::json outbox(const backlog_filter& filter) const override;
   nlohmann::json calls(const backlog_filter& filter) const override;
@@ -182,6 +183,7 @@ class node final : public shard_facade {
   const std::unique_ptr<caf::actor_system_config> config_;
   std::unique_ptr<caf::actor_system> actors_;
   std::unique_ptr<services> shared_;
+  std::uint64_t leader_period_ = 0;  ///< its number in the ring of spans
   const std::unique_ptr<caf::actor> root_;
   process::lifetime_guard answers_;  // guards responses from other shards and services, which could wake aggregates during shutdown
   const std::unique_ptr<keys_in_flight> keys_;
@@ -189,7 +191,8 @@ class node final : public shard_facade {
   mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished
   const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);  // for subscriptions that outlive it
   storage::store_copier backups_;
-  std::unique_ptr<view_copier> copier_;       // set if views are copied
+  std::unique_ptr<view_copier> copier_;  // set if views are copied
+  mutable dead_letter_counts dead_letter_counts_;
   std::set<std::uint64_t> letters_resolved_;  // in this run: a letter that two operators resolve at the same moment is resolved once
   std::mutex letters_mutex_;
   int metrics_refresh_ = 0;

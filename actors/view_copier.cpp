@@ -9,7 +9,6 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/ports/query_port.hpp"
-#include "core/queries/health.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/kv/logged/purger.hpp"
 #include "storage/tables/build_state.hpp"
@@ -62,7 +61,7 @@ void view_copier::stop() {
 std::uint64_t view_copier::behind() const { return storage::journal_follower::lag(position_, storage::next_sequence(*from_.read())); }
 
 nlohmann::json view_copier::health() const {
-  nlohmann::json j{{"status", duty_status(duty())}, {"connected", connected_.load()}};
+  nlohmann::json j{{"connected", connected_.load()}};
   if (position_ != 0) j["behind"] = behind();
   return j;
 }

@@ -427,6 +427,8 @@ void bind_settings(const binder& bind, node_settings& n) {
   bind_faults(bind, n);
   bind_http(bind, n.http);
   bind_cluster(bind, n.cluster);
+  bind(n.http.start_command, "cluster.startCommand", text(),
+       "Command that starts a node of this cluster, with {node} for its name. Health and the console offer it when a node is down.");
   bind_feed(bind, n.feed);
   bind_backup(bind, n.backup);
 }

@@ -68,6 +68,7 @@ std::vector<shared_setting> shared_settings_of(const values& v, const system_dec
   const bool signs_in = requires_sign_in(v);
   std::vector<shared_setting> all{
       {sign_in_name, {}, signs_in ? "required" : "not required", "not required", signs_in ? openness::restricted : openness::by_default}};
+  all.push_back({"backup.url", {}, v.get_text("backup.url").empty() ? "not set" : "set", "not set", openness::by_default});
   for (const auto& d : v.declared().all())
     if (d.among_nodes != agreement::none)
       all.push_back({d.name, {}, compared_text(d, v.get(d.name)), compared_text(d, d.default_value), openness_of(d, v)});

@@ -194,7 +194,12 @@ void engine::start(bool listens, std::optional<int> inherited_socket) {
   accept_pause_.emplace(acceptor_->get_executor());
   drain_timer_.emplace(acceptor_->get_executor());
   if (listens) net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
-  systems.handle_other_nodes([this](std::function<void()> work) { slow->post(std::move(work)); });
+  systems.handle_other_nodes([weak = weak_from_this()](std::function<void()> work) {
+    const auto self = weak.lock();
+    if (!self) return;
+    const std::lock_guard lock(self->mutex_);
+    if (!self->stopped_) self->slow->post(std::move(work));
+  });
   revocations_timer_.emplace(acceptor_->get_executor());
   const auto* const only = systems.find("/");  // a cluster serves one system
   if (only != nullptr && only->facade.others() != nullptr && systems.auth.tokens()) tick_revocations(*only->facade.others());
@@ -383,7 +388,10 @@ void engine::finish_drain() {
 }
 
 void engine::stop() {
-  if (std::exchange(stopped_, true) || loops_.empty() || !loops_.front().runs()) return;
+  std::unique_lock lock(mutex_);
+  const bool has_stopped = std::exchange(stopped_, true);
+  lock.unlock();
+  if (has_stopped || loops_.empty() || !loops_.front().runs()) return;
   systems.handle_other_nodes({});
   pending.stop();
   scans_->join();
@@ -423,6 +431,7 @@ std::uint16_t server::port() const noexcept { return engine_->port(); }
 void server::announce_end() { engine_->announce_end(); }
 void server::set_management_token(const std::string& token) { engine_->systems.auth.management.set_token(token); }
 void server::reload_keys() { engine_->systems.auth.reload(); }
+void server::sample_conditions(const std::vector<telemetry::reading>& readings) const { engine_->systems.sample_conditions(readings); }
 void server::reload_files() { engine_->reload_files(); }
 void server::drain(std::function<void()> done) { engine_->drain(std::move(done)); }
 void server::stop() { engine_->stop(); }

@@ -53,6 +53,9 @@ class server {
   /// Only the keys for tokens. As reload_files.
   void reload_keys();
 
+  /// As condition_monitor::sample. Thread-safe.
+  void sample_conditions(const std::vector<telemetry::reading>& readings) const;
+
   /// Readiness goes DOWN and the listener closes at once; requests in flight are answered, connections end after their next answer.
   /// `done` is called once, on an io thread, when no connection is left or the limit has passed. It must not call stop() itself.
   void drain(std::function<void()> done);

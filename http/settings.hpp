@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +14,10 @@
 #include <crema/result.hpp>
 #include "http/identity/settings.hpp"
 #include "http/page_file.hpp"
+
+namespace crema {
+struct health_report;
+}
 
 namespace crema::tls {
 class certificate_expiries;
@@ -99,8 +102,9 @@ struct server_settings {
   bool faults_enabled = false;                          ///< whether /isHealthy and /makeZombie exist
   std::string explained;                                ///< all settings with values and origins, as JSON without any secret
   std::shared_ptr<tls::certificate_expiries> expiries;  ///< of the process; may be null
-  /// Adds to the health components of a system what only the process knows. May be empty.
-  std::function<void(const std::string& prefix, nlohmann::json& components)> add_health;
+  std::string node, start_command;                      ///< cluster.node and cluster.startCommand
+  /// Adds to the health of a system what only the process knows. May be empty.
+  std::function<void(const std::string& prefix, health_report& to)> add_health;
   /// Empty: the data are not on a disk.
   std::function<void(const std::string& prefix, const std::string& directory, std::function<void(std::optional<rejection>)> done)>
       take_backup;

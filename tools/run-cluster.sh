@@ -18,7 +18,7 @@ shift
 binary=$source_dir/build/release/$program
 again=./run.sh
 [[ $program == */* ]] && binary=$program again=$(printf '%q %q' "$0" "$program")
-again+=$(printf ' %q' "$@")
+again+=$(printf ' %q' "$@" | sed 's/ --only [^ ]*//')
 data=data
 [[ $program == cafe ]] && data=data/cafe
 nodes=
@@ -52,7 +52,7 @@ fi
 require_free_ports() {
   local i addresses=()
   for i in "${!names[@]}"; do
-    [[ -n $only && $only != "${names[i]}" ]] || addresses+=("127.0.0.1:$((8080 + i))" "127.0.0.1:$((7000 + i))")
+    [[ -n $only && ${only//_/-} != "${names[i]//_/-}" ]] || addresses+=("127.0.0.1:$((8080 + i))" "127.0.0.1:$((7000 + i))")
   done
   "$source_dir/tools/require-free.sh" " first: the nodes need the ports from 8080 and from 7000 on" "${addresses[@]}"
 }
@@ -83,7 +83,7 @@ if [[ -n $is_split ]]; then
   require_free_ports
 fi
 nodes=${#names[@]}
-[[ -z $only || " ${names[*]} " == *" $only "* ]] || refuse "--only needs one of the $nodes nodes: ${names[*]}"
+[[ -z $only || " ${names[*]//_/-} " == *" ${only//_/-} "* ]] || refuse "--only needs one of the $nodes nodes: ${names[*]}"
 
 certificates=$data/certificates
 for name in "${names[@]//_/-}"; do  # a node's name has no underscore
@@ -113,6 +113,9 @@ if [[ -n $provider ]]; then
   arguments+=("${payment_settings[@]}")
 fi
 
+# Health offers this command, so it must have no secret.
+[[ $again =~ [Tt]oken|[Ss]ecret|[Pp]assword|@ ]] || arguments+=(--set "cluster.startCommand=$again --only {node}")
+
 # run_node INDEX: replaces this process with that node.
 run_node() {
   local name=${names[$1]//_/-} others=() i
@@ -124,7 +127,7 @@ run_node() {
     --set "cluster.certificateFile=$certificates/$name.pem" --set "cluster.keyFile=$certificates/$name-key.pem"
 }
 
-for i in "${!names[@]}"; do [[ $only != "${names[i]}" ]] || run_node "$i"; done
+for i in "${!names[@]}"; do [[ ${only//_/-} != "${names[i]//_/-}" ]] || run_node "$i"; done
 
 processes=()
 for i in "${!names[@]}"; do

@@ -23,6 +23,7 @@ constexpr std::size_t buffered_records_min = 1000;  // of one shard: below this,
 constexpr milliseconds ask_sources_every{500};      // a shard that has not answered by the next time is silent
 constexpr milliseconds write_interval_min{20};      // in a microservice, where each round wakes the processes of all sources
 constexpr milliseconds look_whether_cleared_every{20}, retry_failed_view_after{5000};
+constexpr milliseconds traced_age_max{60000};  // a view that is built or catches up adds no spans to older traces
 
 struct ask_sources {};
 struct resume_projecting {};
@@ -133,16 +134,29 @@ class global_projector : public base_actor {
         if (!storage::reads_shard(shared_.system, view_, {from, shards})) rows_->sources().ignore(from);
     }
     publish_status();
-    const bool has_advanced = rows_->advance(merged_records_per_write);
+    const auto released = rows_->sources().take(merged_records_per_write);
+    for (const auto& r : released) apply(r);
     fetch_as_needed();
     if (write(*state)) return;
-    has_advanced ? pause(milliseconds(0)) : publish_status();
+    released.empty() ? publish_status() : pause(milliseconds(0));
   } catch (const storage::projection::finder_unfinished&) {
     rows_.reset();
     pause(ask_sources_every);
   } catch (const storage::view_failure& e) { fail(e); } catch (const std::exception& e) {
     report(e);
     quit(caf::sec::runtime_error);  // the supervisor starts a new one from the last commit
+  }
+
+  void apply(const storage::record_ptr& r) {
+    const bool is_traced = r->trace.sampled && !r->events.empty() && shared_.time.wall().ms - r->at.ms < traced_age_max.count();
+    const auto began_us = is_traced ? shared_.time.steady_us() : 0;
+    const auto& name = view_.resource.collection;
+    try {
+      if (rows_->apply(r) && is_traced) shared_.spans.record_after(*r, "view", view_.context, began_us, false, name);
+    } catch (const storage::view_failure&) {
+      shared_.spans.record_after(*r, "view", view_.context, is_traced ? began_us : shared_.time.steady_us(), true, name);
+      throw;
+    }
   }
 
   bool is_stalled() {
@@ -227,13 +241,21 @@ class global_projector : public base_actor {
       telemetry::log(telemetry::level::error, "a view could not be updated", {{"name", view_.resource.collection}, {"error", e.what()}});
   }
 
+  // The other shards are read only for the order of causes.
+  bool may_record_events(shard_id shard) const {
+    return std::ranges::any_of(view_.projections, [&](const auto& projection) {
+      const auto* const recorder = shared_.system.recorder_of(*projection.event);
+      return recorder == nullptr || recorder->microservice.shards(shared_.settings.place.shards).contains(shard);
+    });
+  }
+
   void publish_status() {
     const auto& merge = rows_->sources();
     global_view_status status{{}, merge.deferred(), {}};
     for (shard_id from = 0; from < sources_.size(); ++from) {
       status.positions.push_back(merge.is_ignored(from) ? std::numeric_limits<std::uint64_t>::max() : merge.position(from));
       status.behind += storage::journal_follower::lag(status.positions.back(), sources_[from].end);
-      if (merge.is_silent(from)) status.silent.push_back(from);
+      if (merge.is_silent(from) && (merge.deferred() > 0 || may_record_events(from))) status.silent.push_back(from);
     }
     if (status.silent.empty()) note_progress(status.positions);
     shared_.status.set(std::move(status));
@@ -244,7 +266,7 @@ class global_projector : public base_actor {
     if (!goal_.empty() && !std::ranges::equal(positions, goal_, std::greater_equal())) return;
     if (!goal_.empty()) shared_.duties.succeed(duty_names::view(view_.resource.collection), goal_ms_);
     goal_.clear();
-    for (const auto& from : sources_) goal_.push_back(from.end);
+    for (shard_id from = 0; from < sources_.size(); ++from) goal_.push_back(may_record_events(from) ? sources_[from].end : 0);
     goal_ms_ = shared_.time.steady_ms();
   }
 

@@ -12,6 +12,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/shard_dependencies.hpp"
+#include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/synchronized.hpp"
 #include "actors/runtime/unreadable_input.hpp"
 #include "core/base/telemetry/duty.hpp"
@@ -22,12 +23,13 @@ namespace crema::actors {
 struct global_view_status {
   std::vector<std::uint64_t> positions;  ///< by shard; the highest number if it is not read. Empty: its projector has not begun
   std::uint64_t behind = 0;              ///< offsets of all shards, as far as these have told, and deferred records
-  std::vector<shard_id> silent;          ///< shards that do not answer
+  std::vector<shard_id> silent;          ///< shards that it waits for, and that do not answer
 };
 
 struct global_projector_dependencies : shard_dependencies {
   record_clock& records;
   fault_registry& faults;
+  span_recorder& spans;
   actors::directory& directory;
   const std::function<void(const message_batch&)>& send_to_shard;
   synchronized<global_view_status>& status;

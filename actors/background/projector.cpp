@@ -190,11 +190,7 @@ class projector : public base_actor {
   }
 
   void record_shown(const storage::journal_record& r, bool failed) {
-    auto own = r.trace;
-    own.span_id = {};
-    const auto what = r.events.empty() ? std::string_view("record") : r.events.front().type().name;
-    shared_.spans.record({"view", what, context_.index, r.subject.id, own, r.trace.span_id,
-                          began_us_ != 0 ? began_us_ : shared_.time.steady_us(), 0, failed});
+    shared_.spans.record_after(r, "view", context_.index, began_us_ != 0 ? began_us_ : shared_.time.steady_us(), failed);
   }
 
   // The checkpoint also advances without changed rows, or each start would read the journal from the view's last event.

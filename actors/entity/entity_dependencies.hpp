@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/runtime/faults.hpp"
-#include "actors/runtime/span_recorder.hpp"
 #include "actors/transactions/step_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
@@ -12,7 +11,6 @@ namespace crema::actors {
 struct entity_dependencies : step_dependencies {
   fault_registry& faults;
   random_source& random;
-  span_recorder& spans;
   transaction_manager& transactions;
 };
 

@@ -85,6 +85,7 @@ std::string encode_reply(const ask_reply& reply, const std::set<storage::record_
   }
   put_reply(out, reply.answer, types);
   put_record_refs(out, reply.causes);
+  out.byte(reply.marked);
   return out.str();
 }
 
@@ -94,6 +95,7 @@ ask_reply decode_reply(std::string_view body, const type_catalog& types, std::ve
   if (in.byte() != 0) return {.refused = read_rejection(in)};
   ask_reply reply{.answer = read_reply(in, types)};
   read_record_refs(in, reply.causes);
+  reply.marked = in.byte() != 0;
   return reply;
 }
 

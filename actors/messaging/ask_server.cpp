@@ -28,8 +28,9 @@ class waiting_replies {
   struct reply {
     shard_id to = 0;
     ask_message::item item;
-    chain_ptr chain = {};        // it waits for the votes of that chain, too
-    std::uint64_t sequence = 0;  // it may leave once this record is durable; 0: only after its barrier
+    chain_ptr chain = {};                 // it waits for the votes of that chain, too
+    std::uint64_t sequence = 0;           // it may leave once this record is durable; 0: only after its barrier
+    std::optional<ended_span> span = {};  // it ends when this leaves
     std::uint64_t barrier = 0;
   };
 
@@ -61,6 +62,7 @@ class waiting_replies {
       if (r.chain && r.chain->awaited_votes > 0) return false;
       if (r.chain && r.chain->must_repeat) r.item = {ask_message::kind::retry, r.item.chain, 0, r.item.ask};
       in_progress_.erase({r.to, r.item.ask});
+      if (r.span) shared_.spans.record(*r.span);
       all[r.to].items.push_back(std::move(r.item));
       return true;
     });
@@ -116,7 +118,7 @@ class ask_server : public base_actor {
     shard_id from = 0;
     ask_id id;
     chain_ptr chain;
-    std::uint16_t context = 0;
+    ended_span span;
   };
 
   void receive(const message_batch& b) try {
@@ -159,7 +161,9 @@ class ask_server : public base_actor {
     d->deadline_ms = shared_.time.steady_ms() + static_cast<std::int64_t>(item.number);
     d->acknowledged = false;
     replies_->begin(from, item.ask);
-    asked_.emplace(ask.number, taken_ask{from, item.ask, ask.chain, d->to.context});
+    const auto asking_span = std::exchange(d->trace.span_id, serving_span_of(d->trace.span_id));
+    ended_span span{"serve", command_name(d->payload), d->to.context, d->to.id, d->trace, asking_span, shared_.time.steady_us()};
+    asked_.emplace(ask.number, taken_ask{from, item.ask, ask.chain, std::move(span)});
     if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get()) return send_to(bulkhead, std::move(d));
     shared_.dispatcher.deliver(std::move(d));
   }
@@ -168,20 +172,30 @@ class ask_server : public base_actor {
   void on_reply(ask_reply& reply) {
     const auto found = asked_.extract(reply.ask);
     if (!found) return;
-    const auto& [from, id, chain, context] = found.mapped();
-    const auto& status = shared_.contexts[context];
+    auto& [from, id, chain, span] = found.mapped();
+    span.failed = reply.refused && is_operational_error(reply.refused->kind);
+    span.note = reply.refused ? name_of(reply.refused->kind) : std::string_view();
+    span.marked = reply.marked;
+    const auto& status = shared_.contexts[span.context];
     const bool is_starting =
         reply.refused && reply.refused->kind == rejection_kind::stopped && !status.stopped && (!status.running || status.lanes_closed > 0);
     const bool must_repeat = is_starting || chain->must_repeat;
     const auto stored =
         shared_.transactions.leave(*chain, reply.refused ? std::nullopt : std::optional(storage::record_ref{from, id.epoch}));
-    if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, chain->id, 0, id}});
+    if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, chain->id, 0, id}, nullptr, 0, span});
     auto body = encoded(reply, stored->all);
     // An asker that is not the root stores an intent of its own, so the two syncs can overlap. A vote that another shard awaits never waits
     // for a vote itself, or two shards could wait for each other.
     const bool is_early = stored->last_appended != 0 && from != chain->id.shard && chain->awaited_votes == 0 && !chain->must_repeat;
-    if (is_early) early_replies_[from].items.push_back({kind::early_reply, chain->id, 0, id, 0, body});
-    reply_when_durable({from, {kind::reply, chain->id, 0, id, 0, std::move(body)}, is_early ? nullptr : chain, stored->last_appended});
+    if (is_early) {
+      early_replies_[from].items.push_back({kind::early_reply, chain->id, 0, id, 0, body});
+      shared_.spans.record(span);
+    }
+    reply_when_durable({from,
+                        {kind::reply, chain->id, 0, id, 0, std::move(body)},
+                        is_early ? nullptr : chain,
+                        stored->last_appended,
+                        is_early ? std::nullopt : std::optional(std::move(span))});
   }
 
   // Its root sends the verdict again until it is confirmed.

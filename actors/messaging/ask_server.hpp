@@ -9,6 +9,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
 #include "actors/runtime/shard_dependencies.hpp"
+#include "actors/runtime/span_recorder.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
@@ -20,6 +21,7 @@ struct ask_server_dependencies : shard_dependencies {
   const std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   transaction_manager& transactions;
+  span_recorder& spans;
   actors::directory& directory;
   const std::function<void(const message_batch&)>& send_to_shard;
 };

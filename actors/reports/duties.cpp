@@ -55,20 +55,24 @@ duty local_view(const services& shared, const view_declaration& view) {
   return projector.age ? duty_with_age(projector.name, 0ms, follower_age_max) : projector;
 }
 
-duty global_view(const services& shared, const view_declaration& view) {
+shard_duty global_view(const services& shared, const view_declaration& view) {
+  auto causes = outages_of(shared.system, view.context);
   auto d = noted(shared, duty_names::view(view.resource.collection), follower_age_max);
   const auto status = shared.global_views[view.index].get();
   if (!status.silent.empty())
     d.last_error = capitalized(describe_shard(shared.system, {status.silent.front(), shared.settings.place.shards})) + " does not answer.";
   if (!shared.contexts[view.context].running) d.last_error = "The context '" + shared.system.contexts[view.context].name + "' is stopped.";
-  return d;
+  for (const auto shard : status.silent)
+    if (const auto microservice = microservice_of(shared.system, {shard, shared.settings.place.shards}))
+      std::ranges::move(outages_of(shared.system, shared.system.microservices[*microservice].front()), std::back_inserter(causes));
+  return {d, causes, view.resource.collection};
 }
 
 // A build has no deadline, since it takes as long as the data is large. One that has failed is overdue.
-void add_views(std::vector<duty>& all, const services& shared) {
+void add_views(std::vector<shard_duty>& all, const services& shared) {
   const auto builds = readable_builds(shared.store);
   for (const auto& b : builds) {
-    auto& d = all.emplace_back(duty{duty_names::view(b.name)});
+    auto& d = all.emplace_back(shard_duty{{duty_names::view(b.name)}}).duty;
     if (!b.failed) continue;
     d.last_error = noted(shared, d.name, {}).last_error;
     d.make_overdue();
@@ -80,7 +84,7 @@ void add_views(std::vector<duty>& all, const services& shared) {
   for (const auto& c : shared.system.contexts) {
     if (shared.locations.is_foreign(c) || !is_shown(shared, c)) continue;
     for (const auto* const view : storage::views_of(shared.system, c.index, in))
-      if (is_built(*view)) all.push_back(local_view(shared, *view));
+      if (is_built(*view)) all.push_back({local_view(shared, *view), outages_of(shared.system, c.index), view->resource.collection});
   }
   for (const auto& view : shared.system.views)
     if (storage::follows_all_shards(view, in) && is_built(view)) all.push_back(global_view(shared, view));
@@ -122,9 +126,9 @@ std::string error_of_a_call(const services& shared, const storage::snapshot& now
 
 // Reading one duty must not hide the others.
 template <class Read>
-void add_stored(std::vector<duty>& all, const services& shared, const std::string& name, const Read& read) try {
-  if (std::optional<duty> d = read(*shared.store.read())) all.push_back(std::move(*d));
-} catch (const std::exception& e) { all.push_back({name, {}, -1ms, e.what()}); }
+std::optional<duty> read_stored(const services& shared, const std::string& name, const Read& read) try {
+  return read(*shared.store.read());
+} catch (const std::exception& e) { return duty{name, {}, -1ms, e.what()}; }
 
 std::optional<duty> work_of(const services& shared, const storage::snapshot& now, const schedule_declaration& schedule) {
   const auto& context = *shared.system.receiver_of(*schedule.command);
@@ -135,6 +139,7 @@ std::optional<duty> work_of(const services& shared, const storage::snapshot& now
   auto [until, due_at, error] = schedule.progress(state.row.data());
   duty d{schedule.name, {}, {}, error.empty() ? error_of_a_call(shared, now, context) : error};
   if (until) d.age = std::max(0ms, age_of(shared, *until));
+  if (!until && !due_at) until = timestamp{shared.time.wall().ms + noted(shared, schedule.name, 0ms).time_left->count()};  // the start
   if (const auto next = until ? next_due_time(schedule, shared.system, shared.settings, *until) : std::nullopt) {
     const timestamp by_schedule{next->ms + scheduled_work_time_max.count()};
     due_at = std::min(due_at.value_or(by_schedule), by_schedule);
@@ -152,25 +157,33 @@ bool is_used(const services& shared, const schedule_declaration& schedule) {
 std::vector<duty> scheduled_work_report(const services& shared) {
   std::vector<duty> all;
   for (const auto& s : shared.system.schedules)
-    if (s.progress && is_used(shared, s)) add_stored(all, shared, s.name, [&](const auto& now) { return work_of(shared, now, s); });
+    if (s.progress && is_used(shared, s))
+      if (auto d = read_stored(shared, s.name, [&](const auto& now) { return work_of(shared, now, s); })) all.push_back(std::move(*d));
   return all;
 }
 
-std::vector<duty> duties_report(services& shared) {
+std::vector<shard_duty> duties_report(services& shared) {
   const auto& system = shared.system;
-  auto all = scheduled_work_report(shared);
+  std::vector<shard_duty> all;
+  const auto add_stored = [&](const std::string& name, const auto& read, std::vector<condition_key> causes = {}) {
+    all.push_back({*read_stored(shared, name, read), std::move(causes)});
+  };
+  for (auto& d : scheduled_work_report(shared)) all.push_back({std::move(d)});
   add_views(all, shared);
   if (!system.books.empty())
-    all.push_back(follower(shared, duty_names::books, shared.books.look({}, {}).position, noted(shared, duty_names::books, {}).last_error));
+    all.push_back(
+        {follower(shared, duty_names::books, shared.books.look({}, {}).position, noted(shared, duty_names::books, {}).last_error)});
   for (const auto& s : system.schedules)
     if (s.has_calendar && fires_in(system, s, shared.settings.place) && is_used(shared, s))
-      add_stored(all, shared, duty_names::schedule(s.name), [&](const auto& now) { return schedule_duty(shared, now, s); });
+      add_stored(duty_names::schedule(s.name), [&](const auto& now) { return schedule_duty(shared, now, s); });
   for (const auto& c : system.contexts)
     if (std::ranges::count(system.sweeps, c.index, &sweep_declaration::receiver) > 0 && !shared.locations.is_foreign(c) &&
         is_shown(shared, c))
-      add_stored(all, shared, duty_names::sweeps(c.name), [&](const auto& now) { return sweeps_duty(shared, now, c); });
-  add_stored(all, shared, duty_names::erasures, [&](const auto& now) { return erasures_duty(now, shared.time.wall()); });
-  if (shared.settings.scrub_bytes_per_s > 0) all.push_back(noted(shared, duty_names::scrub, scrub_pause_max));
+      add_stored(
+          duty_names::sweeps(c.name), [&](const auto& now) { return sweeps_duty(shared, now, c); }, outages_of(system, c.index));
+  add_stored(duty_names::erasures, [&](const auto& now) { return erasures_duty(now, shared.time.wall()); });
+  if (shared.settings.scrub_bytes_per_s > 0)
+    all.push_back({noted(shared, duty_names::scrub, scrub_pause_max), {{condition_type::data_damaged}}});
   return all;
 }
 

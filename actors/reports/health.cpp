@@ -1,23 +1,14 @@
-// Status reports: health, circuit breakers, the supervision tree, contexts and books.
+// The health of one shard, at its leader: facts for the probe's components, and conditions (core/queries/condition.hpp).
 #include <algorithm>
 #include <chrono>
-#include <map>
-#include <nlohmann/json.hpp>
-#include <string_view>
-#include <tuple>
-#include <utility>
-#include <vector>
 
+#include "actors/reports/dead_letter_counts.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health.hpp"
-#include "storage/journal/stored_journal.hpp"
-#include "storage/layout/layout.hpp"
-#include "storage/tables/derived_catalog.hpp"
+#include "core/queries/health_report.hpp"
 #include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
@@ -26,439 +17,181 @@ using nlohmann::json;
 
 namespace {
 
-// DOWN if an outbox is full, since requests that would add to it are rejected.
-json outbox_health(const services& s) {
-  json full = json::array();
-  for (const auto& c : s.system.contexts)
-    if (!s.dispatcher.has_capacity(c.index)) full.push_back(c.name);
-  return {{"status", full.empty() ? "UP" : "DOWN"}, {"full", full}, {"limit", s.settings.outbox_max}};
-}
-
-json notifications_health(const services& s) {
-  std::uint64_t failing = 0, waiting = 0;
-  for (const auto& c : s.system.contexts) {
-    if (c.service) continue;
-    failing += s.contexts[c.index].failing_receivers;
-    waiting += s.contexts[c.index].waiting_for_receivers;
-  }
-  return {{"status", "UP"}, {"failingReceivers", failing}, {"waitingForRetry", waiting}};
-}
-
-// Stays UP: a wrong clock is a problem of the machine.
-json clock_health(const services& s, const guarded_clock& clock) {
-  const auto now = clock.look();
-  json j{{"status", "UP"}, {"jumps", now.jumps}};
-  if (now.jumps > 0) j["lastJump"] = {{"at", to_iso_text(now.last_jump_at)}, {"byMs", now.last_jump_ms}};
-  if (now.system_clock_offset_ms != 0) j["machineOffsetMs"] = now.system_clock_offset_ms;
-  if (const auto ahead = s.records.last().ms - clock.wall().ms; ahead > s.settings.clock_jump_min.count()) j["recordsAheadMs"] = ahead;
-  return j;
-}
-
-json json_of(const std::string& name, const supervision_registry::entry& e) {
-  json j{{"name", name}, {"state", e.state}, {"restarts", e.restarts}, {"lifetime", "permanent"}};
-  if (e.state == "restarting") j["backoffMs"] = e.waits_ms;
-  if (!e.last_failure.empty()) j["lastFailure"] = e.last_failure;
-  return j;
-}
-
-void add_strategy(json& to, const std::vector<std::int64_t>& failures_ms, const runtime_settings& s, std::int64_t now_ms) {
-  const auto recent = [&](std::int64_t at_ms) { return now_ms - at_ms < s.restart_period.count(); };
-  to["strategy"] = "one_for_one";
-  to["intensity"] = s.restart_intensity;
-  to["periodMs"] = s.restart_period.count();
-  to["restartsInPeriod"] = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
-}
-
-// The registry's paths are those of the fault targets, which do not show that the bulkhead is the parent of the partitions.
-json children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board, const services& shared) {
-  constexpr std::string_view partition = "partition-";
-  const auto& s = shared.contexts[c.index];
-  const auto prefix = c.name + "/";
-  json partitions = json::array();
-  for (std::size_t p = 0; p < s.active_in.size(); ++p) {
-    const auto name = std::string(partition) + std::to_string(p);
-    if (const auto at = board.find(prefix + name); at != board.end())
-      partitions.emplace_back(json_of(name, at->second))["active"] = s.active_in[p].load();
-  }
-  json children = json::array();
-  for (const auto& [path, child] : board) {
-    if (!path.starts_with(prefix)) continue;
-    const auto name = path.substr(prefix.size());
-    if (name.starts_with(partition)) continue;
-    auto& j = children.emplace_back(json_of(name, child));
-    // A service has no bulkhead actor: its call dispatcher has the circuit and the slots.
-    if (name != (c.service ? "calls" : "bulkhead")) continue;
-    j["circuit"] = name_of(s.bulkhead.state.load());
-    j["slots"] = {{"inFlight", s.bulkhead.in_flight.load()},
-                  {"maxConcurrent", s.settings.bulkhead.concurrent_max},
-                  {"queued", s.bulkhead.queued.load()}};
-    if (partitions.empty()) continue;
-    add_strategy(j, shared.board.failures_of(path + "/"), shared.settings, shared.time.steady_ms());
-    j["children"] = partitions;
-  }
-  return children;
-}
-
-const char* status_of(bool balanced, bool broken) { return balanced ? "balanced" : broken ? "broken" : "pending"; }
-
-json json_of(const book_declaration& book, const counted_books::book& counted, const std::string& context) {
-  const auto& [s, broken_before, is_up_to_date] = counted;
-  json differences = json::array();
-  for (const auto& d : s.oldest)
-    differences.push_back({{"of", aggregate_name(context, d.number)},
-                           {"left", d.left},
-                           {"right", d.right},
-                           {"since", to_iso_text(d.since)},
-                           {"status", status_of(false, d.since.ms < broken_before.ms)}});
-  json j{{"name", book.name},
-         {"says", book.invariant_text},
-         {"status", status_of(s.balanced() && is_up_to_date, s.broken + s.groups_broken > 0)},
-         {"left", {{"name", book.left}, {"sum", s.left}}},
-         {"right", {{"name", book.right}, {"sum", s.right}}},
-         {"open", s.open},
-         {"broken", s.broken},
-         {"differences", std::move(differences)}};
-  if (s.groups > 0) j["groups"] = s.groups;
-  if (s.written_off > 0) j["writtenOff"] = {{"numbers", s.written_off}, {"difference", s.written_off_amount}};
-  return j;
-}
-
-void add_comparison(json& book, const telemetry::duty& comparison, timestamp now) {
-  if (comparison.age) book["comparedUntil"] = to_iso_text({now.ms - comparison.age->count()});
-  if (!comparison.is_overdue()) return;
-  book["overdue"] = describe_overdue(comparison, now);
-  if (book.at("status") == "balanced") book["status"] = "pending";
-}
-
-// Whether the book belongs to an unused context and has counted no event.
-bool is_idle(const services& shared, const book_declaration& book, const book_sums::summary& s) {
-  const auto is_unused = [&](const book_entry& e) { return !shared.system.recorder_of(*e.event)->is_used(shared.settings.system); };
-  return s.balanced() && s.left == 0 && s.right == 0 && std::ranges::any_of(book.entries, is_unused);
-}
-
-json journal_health(const journal& j) {
+void add_journal_health(health_report& to, const journal& j) {
   constexpr std::chrono::seconds blocked_after{3};
-  const auto age = std::chrono::floor<std::chrono::seconds>(j.commit_age());
-  json health{{"status", j.failed() || age >= blocked_after ? "DOWN" : "UP"}, {"queue", j.depth()}};
-  if (age >= blocked_after)
-    health["problems"].push_back("A commit has been blocked for " + std::to_string(age.count()) +
-                                 " s, and all changes wait for it. Check the disk.");
-  return health;
+  to.details["journal"] = {{"queue", j.depth()}};
+  if (j.failed()) to.conditions.push_back({condition_type::journal_blocked, {}, "A write has failed."});
+  if (j.commit_age() >= blocked_after)
+    to.conditions.push_back({condition_type::journal_blocked, {}, "A commit has been blocked for over 3 s, and all changes wait for it."});
 }
 
-json json_of(const storage::build_state& b) { return {{"name", b.name}, {"state", b.status()}, {"done", b.done}, {"total", b.total}}; }
-
-constexpr std::chrono::seconds rate_period{5};
-
-// The first offset whose record is not older than `since_ms`. The search starts at the end, so an idle journal costs one read.
-std::uint64_t first_offset_since(const storage::snapshot& now, const type_catalog& types, std::int64_t since_ms) {
-  const auto is_recent = [&](std::uint64_t offset) {
-    storage::journal_reader reader(now, offset);
-    const auto r = reader.next();
-    return !r || storage::decode_head(r->sequence, r->body, types).at.ms >= since_ms;
-  };
-  std::uint64_t recent = storage::next_sequence(now), step = 1;
-  for (; step < recent && is_recent(recent - step); step *= 2) recent -= step;
-  while ((step /= 2) > 0)
-    if (step < recent && is_recent(recent - step)) recent -= step;
-  return recent;
+void add_storage_health(health_report& to, const services& shared) {
+  const auto usage = shared.store.usage();
+  const auto damaged = shared.scrub.damaged.load();
+  auto& room = to.details["storage"] = {{"bytesUsed", usage.bytes_used},
+                                        {"bytesLimit", usage.bytes_limit},
+                                        {"bytesInMemory", usage.memory_bytes},
+                                        {"slowsCommits", usage.slows_commits},
+                                        {"damagedValues", damaged}};
+  const auto missing = shared.store.current_shortage();
+  if (missing != storage::shortage::none) room["shortage"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
+  if (!shared.store.has_capacity())
+    to.conditions.push_back({condition_type::disk_full,
+                             {},
+                             missing == storage::shortage::disk ? "The disk is full, and writes are refused."
+                                                                : "The data file has reached data.mapBytesMax, and writes are refused."});
+  if (usage.slows_commits) to.conditions.push_back({condition_type::disk_slow, {}, "Commits are slowed down until flushes catch up."});
+  if (damaged > 0)
+    to.conditions.push_back(
+        {condition_type::data_damaged, {}, "The scrub has found " + count_of(damaged, "damaged value") + ". Intact data is still served."});
 }
 
-// What a shard has sent per second during the last `rate_period`. It is read from the journal, so it costs nothing until it is asked for,
-// and the rates of all shards add up.
-struct recent_traffic {
-  std::map<std::tuple<std::uint16_t, std::uint16_t, std::string_view>, double> sent;  // by sender, receiver and kind
-  std::map<const record_type*, double> events;
-
-  void add(const storage::journal_record& r, double rate) {
-    for (const auto& event : r.events) events[&event.type()] += rate;
-    if (r.arrived_from) return;  // the sender's shard counts them
-    for (const auto& m : r.messages) {
-      const auto* const kind = m.payload.as<notification>() != nullptr ? "notifications" : m.call ? "calls" : "messages";
-      sent[{m.from.context, m.to.context, kind}] += rate;
-    }
+void add_clock_health(health_report& to, const services& shared, const guarded_clock& clock) {
+  const auto now = clock.look();
+  auto& j = to.details["clock"] = {{"jumps", now.jumps}};
+  if (now.jumps > 0) j["lastJump"] = {{"at", to_iso_text(now.last_jump_at)}, {"byMs", now.last_jump_ms}};
+  if (now.system_clock_offset_ms != 0) {
+    j["machineOffsetMs"] = now.system_clock_offset_ms;
+    to.conditions.push_back({condition_type::wrong_clock, {}, "The clock has jumped, and the node waits to see whether that lasts."});
   }
-};
-
-// Divides the period's offsets into slices. The first records of a slice stand for all of it. Empty if the journal is unreadable; the
-// scrub reports that error.
-recent_traffic sample_traffic(const services& shared) try {
-  constexpr std::uint64_t slices = 16, slice_records_max = 32;
-  const auto now = shared.store.read();
-  const auto since_ms = std::max(shared.time.wall().ms, shared.records.last().ms) - milliseconds(rate_period).count();
-  const auto first = first_offset_since(*now, shared.types, since_ms), end = storage::next_sequence(*now);
-  const auto slice_offsets = std::max(slice_records_max, (end - first + slices - 1) / slices);
-  recent_traffic traffic;
-  for (auto from = first; from < end; from += slice_offsets) {
-    const auto to = std::min(end, from + slice_offsets);
-    std::vector<storage::journal_record> sample;
-    storage::journal_reader reader(*now, from);
-    auto r = reader.next();
-    for (; r && r->sequence < to && sample.size() < slice_records_max; r = reader.next())
-      if (r->sequence >= from) sample.push_back(storage::decode_body(r->sequence, r->partition, r->body, shared.types));
-    const auto sampled_to = r ? std::min(to, r->sequence) : to;
-    const auto weight = static_cast<double>(to - from) / static_cast<double>(sampled_to - from);
-    for (const auto& record : sample) traffic.add(record, weight / static_cast<double>(rate_period.count()));
+  if (const auto ahead = shared.records.last().ms - clock.wall().ms; ahead > shared.settings.clock_jump_min.count()) {
+    j["recordsAheadMs"] = ahead;
+    to.conditions.push_back({condition_type::wrong_clock, {}, "The newest records are ahead of the clock."});
   }
-  return traffic;
-} catch (const std::exception&) { return {}; }
-
-// The other contexts that this one is declared to reach. Every shard lists them all, so none is lost with a missing shard.
-json links_of(const services& shared, const context_declaration& c, const recent_traffic& traffic) {
-  const auto& system = shared.system;
-  std::map<std::uint16_t, json> links;  // by receiver
-  const auto add = [&](std::uint16_t to, const char* kind) {
-    const auto found = traffic.sent.find({c.index, to, kind});
-    links[to][kind] = found == traffic.sent.end() ? 0.0 : found->second;
-  };
-  for (const auto* const command : c.asks)
-    if (const auto* const partner = system.receiver_of(*command)) links[partner->index]["asks"] = true;
-  for (const auto& p : system.policies)
-    if (c.evolver_of(*p.event) != nullptr) add(p.receiver, "messages");
-  for (const auto& s : system.sweeps)
-    if (c.evolver_of(*s.event) != nullptr) add(s.receiver, "messages");
-  for (const auto& n : system.notifications) {
-    if (c.evolver_of(*n.event) == nullptr) continue;
-    add(n.context, "notifications");
-    if (const auto* const service = system.find_context(shared.settings.notification_service)) add(service->index, "notifications");
-  }
-  for (const auto& to : system.contexts) {
-    // A context does not declare its calls, but it handles their results.
-    const auto is_caller = [&](const call_declaration& call) { return call.unknown_type && c.handler_of(*call.unknown_type); };
-    if (to.service && std::ranges::any_of(to.service->calls, is_caller)) add(to.index, "calls");
-    for (const auto& event : c.events) {
-      const auto projects = [&](const view_declaration& v) { return v.context == to.index && !v.source && v.projection_of(*event.type); };
-      if (std::ranges::none_of(system.views, projects)) continue;
-      const auto found = traffic.events.find(event.type);
-      auto& rate = links[to.index]["events"];
-      rate = (rate.is_null() ? 0.0 : rate.get<double>()) + (found == traffic.events.end() ? 0.0 : found->second);
-    }
-  }
-  json all = json::array();
-  for (auto& [to, link] : links) {
-    if (to == c.index || !is_shown(shared, system.contexts[to])) continue;
-    link["name"] = system.contexts[to].name;
-    all.push_back(std::move(link));
-  }
-  return all;
 }
 
-}  // namespace
-
-std::vector<storage::build_state> readable_builds(const storage::store& of) try {
-  return storage::unfinished_builds(*of.read());
-} catch (const std::exception&) { return {}; }
-
-void add_builds_health(json& components, const std::vector<storage::build_state>& builds) {
-  if (builds.empty()) return;
-  components["builds"] = {{"status", std::ranges::any_of(builds, &storage::build_state::failed) ? "DOWN" : "UP"}};
-  for (const auto& b : builds) components["builds"]["unfinished"].push_back(json_of(b));
+// What this shard has for a context that another microservice runs.
+void add_waiting_messages(health_report& to, const services& shared, const context_declaration& receiver) {
+  const auto& leaving = shared.contexts[receiver.index].leaving;
+  for (shard_id shard = 0; shard < leaving.size(); ++shard) {
+    const auto microservice = microservice_of(shared.system, {shard, shared.settings.place.shards});
+    if (const auto messages = leaving[shard].load(); messages > 0 && microservice && shared.is_shard_down(shard))
+      to.conditions.push_back({.type = condition_type::microservice_down,
+                               .subject = microservice_name(shared.system, *microservice),
+                               .waiting = {static_cast<std::uint64_t>(messages)}});
+  }
 }
 
-void add_states_health(json& components, const services& shared) {
+void add_context_health(health_report& to, const services& shared, const context_declaration& c) {
+  const auto& s = shared.contexts[c.index];
+  const auto outages = outages_of(shared.system, c.index);
+  if (is_shown(shared, c) && !shared.locations.is_foreign(c)) to.details["contexts"]["details"][c.name] = s.running ? "UP" : "STOPPED";
+  if (s.stopped) {
+    const auto messages = static_cast<std::uint64_t>(std::max<std::int64_t>(0, s.undelivered()));
+    to.conditions.push_back({.type = condition_type::context_stopped, .subject = c.name, .waiting = {messages}});
+  }
+  add_waiting_messages(to, shared, c);
+  if (!shared.dispatcher.has_capacity(c.index)) {
+    to.details["outbox"]["full"].push_back(c.name);
+    to.conditions.push_back({condition_type::outbox_full, c.name, "Requests that would add to them are refused."});
+  }
+  if (s.bulkhead.state != circuit_state::closed)
+    to.conditions.push_back(
+        {condition_type::circuit_open, c.name, c.service ? "Its calls wait." : "Requests that need it get 503.", outages});
+  if (c.service) return;
+  auto& notifications = to.details["notifications"];
+  notifications["failingReceivers"] = notifications.value("failingReceivers", 0U) + s.failing_receivers;
+  notifications["waitingForRetry"] = notifications.value("waitingForRetry", 0U) + s.waiting_for_receivers;
+  if (s.failing_receivers > 0)
+    to.conditions.push_back({.type = condition_type::notifications_failing, .subject = c.name, .waiting = {s.waiting_for_receivers}});
+}
+
+void add_states_health(health_report& to, const services& shared) {
   for (const auto& [index, found] : shared.scrub.states.get()) {
     const auto& c = shared.system.contexts[index];
     std::string examples;
     for (const auto& e : found.examples) examples.append(examples.empty() ? ", such as " : ", ").append(aggregate_name(c.name, e.id));
-    components["states"]["status"] = "DOWN";
-    components["states"]["problems"].push_back(std::to_string(found.total()) + " of " + std::to_string(found.compared) +
-                                               " checked states of '" + c.name + "' differ from what their events produce" + examples +
-                                               ". If evolve has changed, declare the context with .version(" +
-                                               std::to_string(c.version + 1) + ").");
+    to.conditions.push_back({condition_type::states_differ, c.name,
+                             std::to_string(found.total()) + " of " + std::to_string(found.compared) + " checked states differ" + examples +
+                                 ". The next version is .version(" + std::to_string(c.version + 1) + ")."});
   }
 }
 
-void add_losses_health(json& components, const storage::store& of) try {
-  if (storage::has_open_items(*of.read()))
-    components["losses"] = {{"status", "DEGRADED"}, {"problems", json::array({storage::describe_open_items()})}};
-} catch (const storage::storage_error&) {}  // the scrub reports it
-
-static json json_of_items(const std::vector<storage::loss_item>& items) {
-  auto all = json::array();
-  for (const auto& [id, at, lost_by, aggregates, numbers, settled] : items) {
-    all.push_back({{"id", id}, {"at", to_iso_text(at)}, {"lostBy", lost_by}, {"aggregates", aggregates}, {"numbers", numbers}});
-    if (!settled) continue;
-    all.back()["settlement"] = {{"how", settled->is_written_off ? "writtenOff" : "resolved"},
-                                {"at", to_iso_text(settled->at)},
-                                {"by", settled->by},
-                                {"reason", settled->reason}};
-  }
-  return all;
-}
-
-json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id) {
-  const auto open = storage::read_open_items(now, system, id);
-  return {{"open", json_of_items(open.items)}, {"complete", open.is_complete}};
-}
-
-json losses_report(const system_declaration& system, const storage::snapshot& now) {
-  auto report = open_items_report(system, now, {});
-  report["settled"] = json_of_items(storage::read_settled_items(now));
-  return report;
-}
-
-// The first shard of the context for which this holds.
-static std::optional<shard_id> find_shard(const services& shared, const context_declaration& c,
-                                          const std::function<bool(shard_id)>& holds) {
-  const auto shards = shared.locations.shards_of(c);
-  for (auto shard = shards.first; !c.service && shard < shards.end(); ++shard)
-    if (holds(shard)) return shard;
-  return std::nullopt;
-}
-
-static bool is_circuit_open(const services& shared, shard_id to) {
-  return (shared.open_circuits >> to & 1U) != 0 || shared.is_shard_down(to);
-}
-
-// Of a context that this shard may ask.
-static std::optional<shard_id> unreachable_shard(const services& shared, const context_declaration& partner) {
-  const auto asks_it = [&](const context_declaration& asker) {
-    return !shared.locations.is_foreign(asker) &&
-           std::ranges::any_of(asker.asks, [&](const record_type* command) { return partner.handler_of(*command) != nullptr; });
-  };
-  if (partner.microservice.count == 1 || std::ranges::none_of(shared.system.contexts, asks_it)) return std::nullopt;
-  return find_shard(shared, partner, std::bind_front(is_circuit_open, std::cref(shared)));
-}
-
-void add_shards_health(json& components, const services& shared) {
-  const auto in = shared.settings.place;
-  for (shard_id to = 0; to < in.shards; ++to)
-    if ((shared.open_circuits >> to & 1U) != 0) components["asks"]["openCircuits"].push_back(to);
-  if (components.contains("asks")) components["asks"]["status"] = "UP";
-  if (shared.partners && shared.partners->is_recovering()) components["recovery"]["waitsFor"] = shared.partners->awaited_names();
-  if (const auto problems = shared.unreadable.problems(); !problems.empty())
-    components["versions"] = {{"status", "DEGRADED"}, {"problems", problems}};
-}
-
-json health_report(const services& shared, const guarded_clock& time, bool recovered) {
-  const auto usage = shared.store.usage();
-  json contexts = json::object();
-  for (const auto& c : shared.system.contexts)
-    if (is_shown(shared, c) && !shared.locations.is_foreign(c)) contexts[c.name] = shared.contexts[c.index].running ? "UP" : "STOPPED";
-  json room{{"status", shared.store.has_capacity() ? "UP" : "DOWN"},
-            {"bytesUsed", usage.bytes_used},
-            {"bytesLimit", usage.bytes_limit},
-            {"bytesInMemory", usage.memory_bytes},
-            {"slowsCommits", usage.slows_commits},
-            {"damagedValues", shared.scrub.damaged.load()}};  // intact data is still served
-  if (const auto missing = shared.store.current_shortage(); missing != storage::shortage::none)
-    room["shortage"] = missing == storage::shortage::disk ? "disk" : "mapBytesMax";
-  return {{"journal", journal_health(shared.journal)},
-          {"storage", room},
-          {"recovery", {{"status", recovered ? "UP" : "DOWN"}}},
-          {"outbox", outbox_health(shared)},
-          {"notifications", notifications_health(shared)},
-          {"clock", clock_health(shared, time)},
-          {"contexts", {{"status", "UP"}, {"details", contexts}}}};
-}
-
-json circuit_breakers_report(const services& shared) {
-  json all = json::object();
-  for (const auto& c : shared.system.contexts) {
-    if (!is_shown(shared, c)) continue;
-    const auto& b = shared.contexts[c.index].bulkhead;
-    const auto& s = shared.contexts[c.index].settings.bulkhead;
-    all[c.name] = {
-        {"state", name_of(b.state.load())},
-        {"inFlight", b.in_flight.load()},
-        {"queued", b.queued.load()},
-        {"window", {{"calls", b.calls.load()}, {"failed", b.window_failed.load()}, {"slow", b.window_slow.load()}}},
-        {"total",
-         {{"passed", b.passed.load()}, {"refused", b.refused.load()}, {"timedOut", b.timed_out.load()}, {"failed", b.failed.load()}}},
-        {"limits",
-         {{"maxConcurrent", s.concurrent_max},
-          {"maxQueued", s.queued_max},
-          {"callTimeoutMs", s.call_timeout.count()},
-          {"failureRatePercent", s.failure_rate_percent},
-          {"openMs", s.open_time.count()}}}};
-    if (const auto shard = unreachable_shard(shared, c)) {
-      all[c.name]["state"] = "OPEN";
-      all[c.name]["unreachable"] = capitalized(describe_shard(shared.system, {*shard, shared.settings.place.shards})) + " does not answer.";
-    }
-    if (const auto o = b.opening.get()) {
-      auto& opened = all[c.name]["opened"];
-      opened = {{"at", to_iso_text(o->at)}, {"calls", o->window.calls}, {"failed", o->window.failed}, {"slow", o->window.slow}};
-      if (!o->last_error.empty()) opened["lastError"] = o->last_error;
-    }
-  }
-  return {{"circuitBreakers", all}};
-}
-
-json supervisors_report(const services& shared) {
-  const auto board = shared.board.all();
-  const auto now = shared.time.steady_ms();
-  json tree{{"name", "root"}, {"children", json::array()}};
-  add_strategy(tree, shared.board.failures_of(""), shared.settings, now);
-  for (const auto& [path, e] : board) {
-    if (path.find('/') != std::string::npos) continue;
-    auto child = json_of(path, e);
-    if (const auto* c = shared.system.find_context(path)) {
-      if (e.restarts == 0 && !is_shown(shared, *c)) continue;
-      const auto& s = shared.contexts[c->index];
-      add_strategy(child, shared.board.failures_of(path + "/"), shared.settings, now);
-      child["running"] = s.running.load();
-      child["active"] = s.active.load();
-      child["mailbox"] = s.mailbox.load();
-      child["entityAndChildRestarts"] = s.restarts.load();
-      child["children"] = children_of(*c, board, shared);
-    }
-    tree["children"].push_back(std::move(child));
-  }
-  return tree;
-}
-
-json contexts_report(const services& shared) {
-  json all = json::array();
-  const auto builds = readable_builds(shared.store);
-  const storage::derived_catalog declared(shared.system);
-  const auto traffic = sample_traffic(shared);
-  for (const auto& c : shared.system.contexts) {
-    if (!is_shown(shared, c)) continue;
-    const auto& s = shared.contexts[c.index];
-    const auto* state = find_shard(shared, c, shared.is_shard_down) ? "unavailable"
-                        : !s.running                                ? "stopped"
-                        : s.lanes_closed > 0                        ? "starting"
-                                                                    : "running";
-    all.push_back({{"name", c.name},
-                   {"state", state},
-                   {"active", s.active.load()},
-                   {"outbox", s.all_waiting()},
-                   {"timers", s.timers.load()},
-                   {"mailbox", s.mailbox.load()},
-                   {"restarts", s.restarts.load()},
-                   {"deadLetters", s.dead_letters.load()},
-                   {"links", links_of(shared, c, traffic)}});
-    if (c.service) all.back()["kind"] = "service";
-    for (const auto& b : builds)
-      if (const auto* const of = declared.find(b.of); of != nullptr && of->context == c.index) all.back()["builds"].push_back(json_of(b));
-  }
-  return all;
-}
-
-json books_report(services& shared) {
-  constexpr std::size_t differences_listed_max = 20;
-  const auto seen = shared.books.look(shared.time.wall(), shared.settings.books_pending, differences_listed_max);
-  json books = json::array();
-  const auto comparisons = scheduled_work_report(shared);
-  bool balanced = true, broken = false;
-  for (std::size_t i = 0; i < seen.books.size(); ++i) {
+// A book is out of balance while a context that counts in it does no work, or has not handled a message.
+void add_books_health(health_report& to, services& shared) {
+  const auto counted_books = shared.books.look(shared.time.wall(), shared.settings.books_pending, 1).books;
+  for (std::size_t i = 0; i < counted_books.size(); ++i) {
     const auto& book = shared.system.books[i];
-    const auto& counted = seen.books[i];
-    if (is_idle(shared, book, counted.sums)) continue;
-    books.push_back(json_of(book, counted, shared.system.contexts[book.context].name));
-    if (const auto by = std::ranges::find(comparisons, book.compared_by, &telemetry::duty::name); by != comparisons.end())
-      add_comparison(books.back(), *by, shared.time.wall());
-    balanced = balanced && books.back().at("status") == "balanced";
-    broken = broken || counted.sums.broken + counted.sums.groups_broken > 0;
+    const auto& sums = counted_books[i].sums;
+    if (sums.broken + sums.groups_broken == 0) continue;
+    auto& c = to.conditions.emplace_back(condition{book.compared_by.empty() ? condition_type::book_broken : condition_type::book_differs,
+                                                   book.name, "It says: " + book.invariant_text});
+    if (!sums.oldest.empty()) c.since = sums.oldest.front().since;
+    if (c.type == condition_type::book_differs) continue;
+    c.waiting.books = {book.name};
+    c.causes = {{condition_type::open_losses}};
+    for (const auto& entry : book.entries) {
+      const auto& recorder = *shared.system.recorder_of(*entry.event);
+      std::ranges::move(outages_of(shared.system, recorder.index), std::back_inserter(c.causes));
+      c.causes.push_back({condition_type::dead_letters, recorder.name});
+    }
   }
-  const auto committed = shared.journal.durable();
-  const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
-  return {{"status", status_of(balanced, broken)},
-          {"upTo", position - 1},
-          {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at))},
-          {"behind", storage::journal_follower::lag(position, committed)},
-          {"pendingSeconds", shared.settings.books_pending.count()},
-          {"books", std::move(books)}};
+}
+
+void add_shards_health(health_report& to, const services& shared) {
+  const auto shards = shared.settings.place.shards;
+  for (shard_id shard = 0; shard < shards; ++shard) {
+    if ((shared.open_circuits >> shard & 1U) == 0) continue;
+    to.details["asks"]["openCircuits"].push_back(shard);
+    const auto microservice = microservice_of(shared.system, {shard, shards});
+    const auto name = microservice ? microservice_name(shared.system, *microservice) : std::string();
+    to.conditions.push_back({condition_type::shard_silent,
+                             microservice ? name : describe_shard(shared.system, {shard, shards}),
+                             "Requests that need it get 503.",
+                             {{condition_type::microservice_down, name}, {condition_type::no_leader, name}}});
+  }
+  if (shared.partners && shared.partners->is_recovering()) {
+    auto& awaited = to.details["recovery"]["waitsFor"] = shared.partners->awaited_names();
+    for (const auto& name : awaited)
+      to.conditions.push_back({condition_type::recovering, {}, "It waits for " + name.get<std::string>() + "."});
+  }
+  for (auto& problem : shared.unreadable.problems()) to.conditions.push_back({condition_type::unreadable_input, {}, std::move(problem)});
+}
+
+// The scrub reports what cannot be read.
+void add_stored_health(health_report& to, const services& shared, dead_letter_counts& letters) try {
+  const auto now = shared.store.read();
+  if (storage::has_open_items(*now)) to.conditions.push_back({condition_type::open_losses});
+  for (const auto& [of, count] : letters.update(*now, shared.types))
+    to.conditions.push_back({.type = of.is_message ? condition_type::dead_letters : condition_type::requests_given_up,
+                             .subject = shared.system.contexts[of.context].name,
+                             .waiting = {count.letters},
+                             .since = count.oldest});
+} catch (const std::exception&) {}
+
+}  // namespace
+
+// One that has failed is an overdue duty.
+void add_builds_health(health_report& to, const std::vector<storage::build_state>& builds) {
+  for (const auto& b : builds) {
+    to.details["builds"]["unfinished"].push_back(show_build(b));
+    const auto progress =
+        b.total == 0 ? count_of(b.done, "key") + " examined."
+                     : std::to_string(100 * b.done / b.total) + " % (" + std::to_string(b.done) + " of " + std::to_string(b.total) + ").";
+    if (!b.failed)
+      to.conditions.push_back({condition_type::building, "/" + b.name, capitalized(std::string(b.status())) + ": " + progress});
+  }
+}
+
+health_report shard_health(services& shared, const guarded_clock& time, bool recovered, dead_letter_counts& letters) {
+  health_report report{{{"recovery", json::object()},
+                        {"outbox", {{"full", json::array()}, {"limit", shared.settings.outbox_max}}},
+                        {"notifications", json::object()},
+                        {"contexts", {{"details", json::object()}}}}};
+  if (!recovered) report.conditions.push_back({condition_type::recovering});
+  add_journal_health(report, shared.journal);
+  add_storage_health(report, shared);
+  add_clock_health(report, shared, time);
+  for (const auto& c : shared.system.contexts) add_context_health(report, shared, c);
+  add_services_health(report, shared);
+  add_builds_health(report, readable_builds(shared.store));
+  add_states_health(report, shared);
+  add_books_health(report, shared);
+  add_shards_health(report, shared);
+  add_stored_health(report, shared, letters);
+  for (const auto& [duty, causes, view] : duties_report(shared))
+    report.add_duty(duty, shared.time.wall(), causes, view.empty() ? waiting_work() : waiting_work{.views = {view}});
+  return report;
 }
 
 }  // namespace crema::actors

@@ -16,17 +16,24 @@
 #include "actors/runtime/guarded_clock.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/trace.hpp"
+#include "core/ports/causal_tree_draft.hpp"
 #include "core/ports/service_transport.hpp"
 #include "core/ports/shard_operations.hpp"
 #include "core/queries/backlog.hpp"
+#include "core/queries/condition.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/queries/causal_tree.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/build_state.hpp"
 
+namespace crema {
+struct health_report;
+}
+
 namespace crema::actors {
 
+class dead_letter_counts;
 struct services;
 
 /// "order/11". Only the context if there is no number yet, since the key may be personal data.
@@ -42,26 +49,27 @@ std::string missing_setting(const services& shared, const context_declaration& s
 std::optional<std::chrono::milliseconds> oldest_call_age(const services& shared, const context_declaration& service);
 /// Of one external service, or of all that are shown.
 nlohmann::json services_report(const services& shared, std::optional<std::uint16_t> only);
-/// Adds the component "services", if any is shown. It is UP: calls wait, and a restart of the node would not help.
-void add_services_health(nlohmann::json& components, const services& shared);
+/// Adds the component "services", if any is shown.
+void add_services_health(health_report& to, const services& shared);
 /// The overload for a non-leader: reports its own missing settings, and the pause stored in its `replica`, if any.
-void add_services_health(nlohmann::json& components, const system_declaration& system, const system_settings& settings,
+void add_services_health(health_report& to, const system_declaration& system, const system_settings& settings,
                          const service_transport& transport, const storage::store* replica);
 
-nlohmann::json health_report(const services& shared, const guarded_clock& time, bool recovered);
-std::vector<telemetry::duty> duties_report(services& shared);
+health_report shard_health(services& shared, const guarded_clock& time, bool recovered, dead_letter_counts& letters);
+
+struct shard_duty {
+  telemetry::duty duty;
+  std::vector<condition_key> causes{};  ///< that hold it up
+  std::string view{};                   ///< that it keeps current
+};
+std::vector<shard_duty> duties_report(services& shared);
 /// Those of them that schedule_builder::progress_from declares.
 std::vector<telemetry::duty> scheduled_work_report(const services& shared);
 /// The unfinished builds. Empty if their states are unreadable; the scrub and view reads report that error.
 std::vector<storage::build_state> readable_builds(const storage::store& of);
-/// Adds the component "builds", if there are any. It is UP unless one has failed.
-void add_builds_health(nlohmann::json& components, const std::vector<storage::build_state>& builds);
-/// Adds `states` if the scrub has found states that their events no longer produce.
-void add_states_health(nlohmann::json& components, const services& shared);
-/// With several shards, adds `asks`: the shards that do not answer this one. It is UP, because another shard is the cause.
-void add_shards_health(nlohmann::json& components, const services& shared);
-/// Adds `losses` while items are open.
-void add_losses_health(nlohmann::json& components, const storage::store& of);
+nlohmann::json show_build(const storage::build_state& b);
+/// Adds the component "builds", if there are any.
+void add_builds_health(health_report& to, const std::vector<storage::build_state>& builds);
 /// `id`: only that item; empty: all.
 nlohmann::json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id);
 nlohmann::json losses_report(const system_declaration& system, const storage::snapshot& now);
@@ -87,8 +95,9 @@ nlohmann::json recent_spans(const telemetry::trace_ring& ring, std::string_view 
 /// Separate from its report, so that no snapshot stays open while spans are looked up.
 std::optional<storage::causal_forest> read_causes(const services& shared, const storage::snapshot& now, std::uint16_t context,
                                                   std::uint64_t id);
-/// Adds the marks, and the refused requests, from the spans. Returns null if there is no step at all.
-nlohmann::json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id);
+/// The draft adds the marks, and the refused requests, from the spans. It may outlive `shared`.
+std::unique_ptr<causal_tree_draft> draft_causal_tree(const services& shared, storage::causal_forest forest, std::uint16_t context,
+                                                     std::uint64_t id);
 
 nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e);
 /// It has succeeded up to the request of the most urgent erasure that is not complete.

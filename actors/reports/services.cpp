@@ -5,7 +5,8 @@
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "actors/supervision/services.hpp"
-#include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
+#include "core/queries/health_report.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/restore_marks.hpp"
 
@@ -15,18 +16,23 @@ using nlohmann::json;
 
 namespace {
 
-// Never DOWN: a probe must not take a node out of service for a problem that all nodes share.
-void add_problems(json& components, const json& service) {
-  auto& health = *components.emplace("services", json{{"problems", json::array()}}).first;
-  auto& problems = health["problems"];
+// `service`: as services_report() shows it.
+void add_conditions(health_report& to, const json& service) {
+  constexpr std::chrono::minutes long_wait{15};
   const auto name = service.at("name").get<std::string>();
-  if (service.contains("missingSetting")) problems.push_back(name + ": calls wait: " + service["missingSetting"].get<std::string>());
-  if (service.contains("unauthorized")) problems.push_back(name + ": calls wait: " + service["unauthorized"].get<std::string>());
-  if (service.contains("refusal")) problems.push_back(name + ": " + service["refusal"].get<std::string>());
-  if (service.value("state", "") == "paused")
-    problems.push_back(name + with_program_name(": calls are paused after a restore; see: crema calls list"));
-  if (service.value("circuit", "") == "OPEN") problems.push_back(name + ": its circuit is open");
-  health["status"] = problems.empty() ? "UP" : "DEGRADED";
+  to.details.emplace("services", json::object());
+  for (const auto* const reason : {"missingSetting", "unauthorized"})
+    if (service.contains(reason))
+      to.conditions.push_back({condition_type::calls_blocked, name, "Calls wait: " + service.value(reason, "") + "."});
+  if (service.contains("refusal"))
+    to.conditions.push_back({condition_type::calls_refused, name, capitalized(service.value("refusal", ""))});
+  if (service.value("state", "") == "paused") to.conditions.push_back({condition_type::calls_paused, name});
+  if (milliseconds(service.value("oldestAgeMs", std::int64_t{0})) < long_wait) return;
+  auto& waiting = to.conditions.emplace_back(condition{condition_type::calls_waiting, name, "The oldest has waited for over 15 minutes."});
+  waiting.waiting.messages = service.at("waiting");
+  for (const auto cause : {condition_type::calls_blocked, condition_type::calls_paused, condition_type::circuit_open})
+    waiting.causes.push_back({cause, name});
+  waiting.causes.push_back({condition_type::context_stopped, name});
 }
 
 bool is_paused_in(const storage::store& replica, const context_declaration& service) try {
@@ -80,21 +86,21 @@ json services_report(const services& shared, std::optional<std::uint16_t> only) 
   return all;
 }
 
-void add_services_health(json& components, const services& shared) {
+void add_services_health(health_report& to, const services& shared) {
   const auto all = services_report(shared, {});
   if (all.empty()) return;
-  for (const auto& service : all) add_problems(components, service);
-  components["services"]["details"] = all;
+  for (const auto& service : all) add_conditions(to, service);
+  to.details["services"]["details"] = all;
 }
 
-void add_services_health(json& components, const system_declaration& system, const system_settings& settings,
+void add_services_health(health_report& to, const system_declaration& system, const system_settings& settings,
                          const service_transport& transport, const storage::store* replica) {
   for (const auto& c : system.contexts) {
     if (!c.service || !c.is_used(settings)) continue;
     json service{{"name", c.name}};
     if (const auto missing = transport.missing_setting(c); !missing.empty()) service["missingSetting"] = missing;
     if (replica != nullptr && is_paused_in(*replica, c)) service["state"] = "paused";
-    add_problems(components, service);
+    add_conditions(to, service);
   }
 }
 

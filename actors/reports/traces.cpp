@@ -9,6 +9,7 @@
 
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
+#include "core/base/telemetry/span_excerpt.hpp"
 #include "core/encoding/json.hpp"
 #include "core/encoding/principal_codec.hpp"
 #include "storage/queries/causal_tree.hpp"
@@ -21,6 +22,7 @@ namespace {
 
 using storage::causal_step;
 using telemetry::span;
+using telemetry::span_excerpt;
 using span_id = std::array<std::uint8_t, 8>;
 
 // The journal's times are whole milliseconds.
@@ -46,7 +48,8 @@ struct delivery_key {
     return key;
   }
   bool has(const span& s) const {
-    return s.parent == sender.span_id && s.where == where && (what.empty() || s.what == what) && (id == 0 || s.id == 0 || s.id == id);
+    return (s.parent == sender.span_id || s.parent == serving_span_of(sender.span_id)) && s.where == where &&
+           (what.empty() || s.what == what) && (id == 0 || s.id == 0 || s.id == id);
   }
 };
 
@@ -61,41 +64,66 @@ void for_each_time(json& steps, const Visit& visit) {
   }
 }
 
-// Writes the journal's steps, and adds what the ring still has: sub-millisecond times, marks, and the steps that left no record. Points in
-// time are µs of the wall clock, until make_times_relative() converts them.
+void sort_by_end(std::vector<span>& spans) { std::ranges::stable_sort(spans, {}, end_of); }
+
+// The refused requests and asks to the aggregate of the query, oldest first.
+std::vector<span> refusals_in(std::span<const span_excerpt> excerpts, const telemetry::span_query& of) {
+  std::vector<span> all;
+  for (const auto& e : excerpts)
+    for (const auto& s : e.spans)
+      if (s.id == of.id && s.kind == of.kind && s.where == of.context) all.push_back(s);
+  sort_by_end(all);
+  return all;
+}
+
+struct tree_setting {
+  const system_declaration& system;
+  shard_id shards;
+  milliseconds ask_time_limit;
+};
+
+// Writes the journal's steps, and adds what the nodes still have: sub-millisecond times, marks, and the steps that left no record. Points
+// in time are µs of the wall clock, until make_times_relative() converts them.
 class tree_writer {
  public:
-  explicit tree_writer(const services& shared) : shared_(shared) {}
+  tree_writer(const tree_setting& shared, std::span<const span_excerpt> excerpts) : shared_(shared), excerpts_(excerpts) {
+    for (const auto& e : excerpts)
+      for (const auto& s : e.spans) by_trace_[s.context.trace_id].push_back(s);
+    for (auto& [trace, spans] : by_trace_) sort_by_end(spans);
+  }
 
   json conversation(const causal_step& root) {
     has_all_marks_ = true;
-    auto j = write(root);
+    auto j = write(root, {});
     j["marksComplete"] = has_all_marks_;
     return j;
   }
 
   /// The refused requests and asks to this aggregate that are in none of the conversations written so far.
-  json refusals(std::string_view context, std::uint64_t id, bool& complete) {
-    const auto found = shared_.traces.find([&](const span& s) {
-      return s.id == id && s.kind == name_of(mark_kind::refusal) && s.where == context && !shown_.contains(s.context.span_id);
-    });
+  json refusals(const telemetry::span_query& asked, bool& complete) {
+    auto found = refusals_in(excerpts_, asked);
+    std::erase_if(found, [&](const span& s) { return shown_.contains(s.context.span_id); });
     complete = complete && found.size() <= recent_max;
+    std::erase_if(found, [&](const span& s) { return !asked.traces.contains(s.context.trace_id); });  // old, or later than the query
     json all = json::array();
     for (const auto& refusal : std::span(found).last(std::min(found.size(), recent_max))) {
       const auto* const ask = find_span(refusal.context, "ask", refusal.parent);
+      has_all_marks_ = true;
       auto j = write_unrecorded(delivery_key::of(refusal), ask != nullptr ? *ask : refusal, false);
-      j["marksComplete"] = ring_has_all_marks(refusal.context, refusal.start_us);
+      j["marksComplete"] = has_all_marks_;
       all.push_back(std::move(j));
     }
     return all;
   }
 
  private:
-  const std::vector<span>& spans_of(const trace_context& t) {
-    const auto [at, is_new] = by_trace_.try_emplace(t.trace_id);
-    if (is_new) at->second = shared_.traces.find([&](const span& s) { return s.context.trace_id == t.trace_id; });
-    return at->second;
-  }
+  // A step's trace and time, or those of its cause.
+  struct origin {
+    telemetry::trace_id_bytes trace{};
+    std::int64_t at_us = 0;
+  };
+
+  const std::vector<span>& spans_of(const trace_context& t) { return by_trace_[t.trace_id]; }
 
   const span* find_span(const trace_context& t, std::string_view kind, const span_id& id) {
     const auto& all = spans_of(t);
@@ -103,19 +131,46 @@ class tree_writer {
     return at == all.end() ? nullptr : &*at;
   }
 
-  // The marks of a request or an ask precede its end by no more than its time limit.
-  bool ring_has_all_marks(const trace_context& t, std::int64_t at_us) const {
-    return shared_.traces.has_all_failures(t, at_us - shared_.settings.ask_time_limit.count() * 1000);
+  // The shard's periods at the nodes that have answered, and have evicted no mark of the step. The marks of a request or an ask precede its
+  // end by no more than its time limit.
+  std::vector<telemetry::leader_period> known_periods(shard_id shard, const origin& of) const {
+    std::vector<telemetry::leader_period> known;
+    for (const auto& e : excerpts_)
+      if (e.has_all_failures(of.trace, of.at_us - shared_.ask_time_limit.count() * 1000))
+        std::ranges::copy_if(e.periods, std::back_inserter(known), [&](const auto& p) { return p.shard == shard; });
+    return known;
   }
 
-  // This node has no marks from before its start, and may have none from another shard.
-  bool has_all_marks(const causal_step& s) const {
-    if (s.shard != shared_.settings.place.shard || (s.record && s.record->sequence < shared_.first_sequence)) return false;
-    if (s.sender) return ring_has_all_marks(*s.sender, s.queued->ms * 1000);
-    return !s.record || ring_has_all_marks(s.record->trace, s.record->at.ms * 1000);
+  // Whether they include each leader that the shard has had from one sequence to the other.
+  bool covers(shard_id shard, std::uint64_t first, std::uint64_t last, const origin& of) const {
+    auto known = known_periods(shard, of);
+    std::ranges::sort(known, {}, &telemetry::leader_period::first_sequence);
+    for (const auto& p : known)
+      if (p.first_sequence <= first) first = std::max(first, p.end_sequence);
+    return first > last;
   }
 
-  json write(const causal_step& s) {
+  bool has_all_marks(const causal_step& s, const origin& of) const {
+    constexpr auto until_now = std::numeric_limits<std::uint64_t>::max() - 1;
+    if (!s.record) return !s.stored_at || covers(s.shard, *s.stored_at, until_now, of);
+    // A partner whose shard is down is not among the steps.
+    const auto is_covered = [&](const storage::record_ref& r) { return covers(r.shard, r.sequence, r.sequence, of); };
+    return covers(s.shard, s.stored_at.value_or(s.record->sequence), s.record->sequence, of) &&
+           std::ranges::all_of(s.record->partners, is_covered);
+  }
+
+  // A step that left no record may have been in any shard of its context.
+  bool has_all_marks(std::string_view context, const origin& of) const {
+    const auto* const declared = shared_.system.find_context(context);
+    if (declared == nullptr) return false;  // of a later version
+    const auto includes_it = [&](const auto& p) { return p.began_us <= of.at_us && of.at_us <= p.ended_us; };
+    const auto range = declared->microservice.shards(shared_.shards);
+    for (auto shard = range.first; shard < range.end(); ++shard)
+      if (std::ranges::none_of(known_periods(shard, of), includes_it)) return false;
+    return true;
+  }
+
+  json write(const causal_step& s, origin from) {
     json j{{"aggregate", subject_of(s)}, {"cause", storage::name_of(s.cause)}, {"state", storage::name_of(s.state)}};
     if (!s.message.empty()) j["message"] = s.message;
     if (s.due_ms > 0) j["dueAt"] = to_iso_text({s.due_ms});
@@ -128,11 +183,15 @@ class tree_writer {
     if (s.record) {
       j["sequence"] = offset_of(s.record->sequence, s.shard);
       j["handledMs"] = s.record->at.ms * 1000;
-      if (shared_.settings.place.shards > 1) j["shard"] = s.shard;
+      if (shared_.shards > 1) j["shard"] = s.shard;
       if (!s.node.empty()) j["node"] = s.node;
       if (s.cause != storage::step_cause::notification) add_record(j, s);
     }
-    has_all_marks_ = has_all_marks_ && has_all_marks(s);
+    if (s.sender)
+      from = {s.sender->trace_id, s.queued->ms * 1000};
+    else if (s.record)
+      from = {s.record->trace.trace_id, s.record->at.ms * 1000};
+    has_all_marks_ = has_all_marks_ && has_all_marks(s, from);
     std::optional<delivery_key> key;
     if (s.call)
       add_call(j, *s.call, s);
@@ -141,7 +200,7 @@ class tree_writer {
     else
       key = add_delivery(j, s);
     json recorded = json::array();
-    for (const auto& next : s.steps) recorded.push_back(write(next));
+    for (const auto& next : s.steps) recorded.push_back(write(next, from));
     // After the recorded steps have taken their marks.
     auto& steps = j["steps"] = key ? unrecorded_asks(*key, s.record ? s.record->trace.span_id : span_id{}) : json::array();
     for (auto& next : recorded) steps.push_back(std::move(next));
@@ -215,6 +274,7 @@ class tree_writer {
 
   // `outcome` is the ask's span, or the refusal of a request.
   json write_unrecorded(const delivery_key& key, const span& outcome, bool is_dropped) {
+    has_all_marks_ = has_all_marks_ && has_all_marks(key.where, {key.sender.trace_id, outcome.start_us});
     const bool is_refused = !outcome.note.empty() || outcome.failed;
     json j{{"aggregate", aggregate_name(key.where, key.id)},
            {"cause", storage::name_of(outcome.kind == "ask" ? storage::step_cause::ask : storage::step_cause::request)},
@@ -237,7 +297,7 @@ class tree_writer {
     if (const auto failed = std::ranges::count_if(spans_of(key.sender), has_failed); failed > 0) j["failedTries"] = failed;
   }
 
-  // Lists the call's last attempts, from the spans that this node still has for its time in the outbox.
+  // Lists the call's last attempts, from the spans that the nodes still have for its time in the outbox.
   void add_call(json& j, const storage::stored_message& call, const causal_step& step) {
     j["key"] = call.call->key;
     json tries = json::array();
@@ -261,9 +321,7 @@ class tree_writer {
   }
 
   // The offset in the merged event stream of all shards.
-  std::uint64_t offset_of(std::uint64_t sequence, shard_id shard) const noexcept {
-    return sequence * shared_.settings.place.shards + shard;
-  }
+  std::uint64_t offset_of(std::uint64_t sequence, shard_id shard) const noexcept { return sequence * shared_.shards + shard; }
 
   void add_record(json& j, const causal_step& s) const {
     const auto& r = *s.record;
@@ -285,8 +343,9 @@ class tree_writer {
     return aggregate_name(shared_.system.contexts[s.subject.context].name, s.subject.id);
   }
 
-  const services& shared_;
-  std::map<decltype(trace_context::trace_id), std::vector<span>> by_trace_;
+  const tree_setting& shared_;
+  const std::span<const span_excerpt> excerpts_;
+  std::map<telemetry::trace_id_bytes, std::vector<span>> by_trace_;
   std::set<span_id> shown_;    // marks
   bool has_all_marks_ = true;  // of the current conversation
 };
@@ -306,6 +365,66 @@ void make_times_relative(json& tree) {
   tree["durationMs"] = static_cast<double>(last_us - first_us) / 1000;
 }
 
+class tree_draft final : public causal_tree_draft {
+ public:
+  tree_draft(const services& shared, storage::causal_forest forest, std::uint16_t context, std::uint64_t id)
+      : setting_{shared.system, shared.settings.place.shards, shared.settings.ask_time_limit},
+        ring_(shared.traces),
+        forest_(std::move(forest)),
+        wanted_{{}, std::string(name_of(mark_kind::refusal)), shared.system.contexts[context].name, id} {
+    for (const auto& root : forest_.roots) want_traces_of(root);
+    excerpts_.push_back(ring_.excerpt(wanted_));
+    want_refused_traces();
+  }
+
+  const telemetry::span_query& wanted() const noexcept override { return wanted_; }
+
+  bool take(std::vector<span_excerpt> of_others) override {
+    excerpts_.resize(1);
+    std::ranges::move(of_others, std::back_inserter(excerpts_));
+    return !std::exchange(has_taken_, true) && want_refused_traces();
+  }
+
+  json write() const override {
+    tree_writer writer(setting_, excerpts_);
+    json roots = json::array();
+    for (const auto& root : forest_.roots) roots.push_back(writer.conversation(root));
+    bool complete = forest_.complete;
+    for (auto& refused : writer.refusals(wanted_, complete)) {
+      const auto is_later = [&](const json& root) { return root.value("handledMs", json()) > refused["handledMs"]; };
+      roots.insert(std::find_if(roots.begin(), roots.end(), is_later), std::move(refused));
+    }
+    if (roots.empty()) return {};
+    json tree{{"aggregate", wanted_.context + "/" + std::to_string(wanted_.id)}, {"complete", complete}, {"steps", std::move(roots)}};
+    make_times_relative(tree);
+    return tree;
+  }
+
+ private:
+  void want_traces_of(const causal_step& s) {
+    if (s.sender) wanted_.traces.insert(s.sender->trace_id);
+    if (s.record && s.cause != storage::step_cause::notification) wanted_.traces.insert(s.record->trace.trace_id);
+    for (const auto& next : s.steps) want_traces_of(next);
+  }
+
+  // A refused request is in no journal, so only its mark names its trace. Returns whether there are new ones.
+  bool want_refused_traces() {
+    auto refusals = refusals_in(excerpts_, wanted_);
+    std::erase_if(refusals, [&](const span& s) { return wanted_.traces.contains(s.context.trace_id); });
+    if (refusals.empty()) return false;
+    for (const auto& s : std::span(refusals).last(std::min(refusals.size(), recent_max))) wanted_.traces.insert(s.context.trace_id);
+    excerpts_.front() = ring_.excerpt(wanted_);
+    return true;
+  }
+
+  const tree_setting setting_;
+  const telemetry::trace_ring& ring_;
+  const storage::causal_forest forest_;
+  telemetry::span_query wanted_;
+  std::vector<span_excerpt> excerpts_;  // the first is this node's
+  bool has_taken_ = false;
+};
+
 }  // namespace
 
 std::optional<storage::causal_forest> read_causes(const services& shared, const storage::snapshot& now, std::uint16_t context,
@@ -318,20 +437,9 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
   return storage::read_causal_forest(shards, here, shared.settings.partitions, shared.types, context, id);
 }
 
-json causal_tree_report(const services& shared, const storage::causal_forest& forest, std::uint16_t context, std::uint64_t id) {
-  const auto& name = shared.system.contexts[context].name;
-  tree_writer writer(shared);
-  json roots = json::array();
-  for (const auto& root : forest.roots) roots.push_back(writer.conversation(root));
-  bool complete = forest.complete;
-  for (auto& refused : writer.refusals(name, id, complete)) {
-    const auto is_later = [&](const json& root) { return root.value("handledMs", json()) > refused["handledMs"]; };
-    roots.insert(std::find_if(roots.begin(), roots.end(), is_later), std::move(refused));
-  }
-  if (roots.empty()) return {};
-  json tree{{"aggregate", name + "/" + std::to_string(id)}, {"complete", complete}, {"steps", std::move(roots)}};
-  make_times_relative(tree);
-  return tree;
+std::unique_ptr<causal_tree_draft> draft_causal_tree(const services& shared, storage::causal_forest forest, std::uint16_t context,
+                                                     std::uint64_t id) {
+  return std::make_unique<tree_draft>(shared, std::move(forest), context, id);
 }
 
 json recent_spans(const telemetry::trace_ring& ring, std::string_view trace_id, const std::string& node) {

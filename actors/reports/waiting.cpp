@@ -23,10 +23,11 @@ namespace {
 constexpr std::size_t listed_max = 100;
 
 /// In report order: problems first.
-enum class reason : std::uint8_t { failing, context_stopped, paused, circuit_open, queued, in_transit, not_due };
+enum class reason : std::uint8_t { failing, receiver_down, context_stopped, paused, circuit_open, queued, in_transit, not_due };
 
 std::string_view name_of(reason r) noexcept {
-  constexpr std::string_view names[] = {"failing", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"};
+  constexpr std::string_view names[] = {"failing",      "receiver down", "context stopped", "paused",
+                                        "circuit open", "queued",        "in transit",      "not due"};
   return names[static_cast<std::size_t>(r)];
 }
 
@@ -60,7 +61,7 @@ void mark_queued(std::vector<waiting>& all) {
     if (!fresh) at->second = std::min(at->second, w.ref.id);
   }
   for (auto& w : all)
-    if (w.why != reason::context_stopped && w.why != reason::paused && first.at(receiver_of(*w.message)) < w.ref.id) w.why = reason::queued;
+    if ((w.why == reason::failing || w.why > reason::paused) && first.at(receiver_of(*w.message)) < w.ref.id) w.why = reason::queued;
 }
 
 class lister {
@@ -71,7 +72,9 @@ class lister {
   waiting look_at(const storage::outbox_ref& ref) const {
     waiting w{reason::in_transit, ref, failures_of(shared_, ref)};
     const auto& context = shared_.contexts[ref.where.context];
-    if (context.stopped)
+    if (const auto shard = storage::destination_shard(ref.where); shard && shared_.is_shard_down(*shard))
+      w.why = reason::receiver_down;
+    else if (context.stopped)
       w.why = reason::context_stopped;
     else if (w.failed.tries > 0)
       w.why = reason::failing;

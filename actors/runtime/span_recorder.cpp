@@ -12,6 +12,15 @@ void span_recorder::record(const ended_span& ended) {
   if (ended.marked || traces_.wants(ended.own.sampled, ended.failed, took)) keep(ended, took);
 }
 
+void span_recorder::record_after(const storage::journal_record& r, std::string_view kind, std::uint16_t context, std::int64_t began_us,
+                                 bool failed, std::string_view note) {
+  auto own = r.trace;
+  own.span_id = {};
+  const auto& events = r.intent ? r.intent->events : r.events;
+  const auto what = events.empty() ? std::string_view("record") : events.front().type().name;
+  record({kind, what, context, r.subject.id, own, r.trace.span_id, began_us, 0, failed, note});
+}
+
 void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
   telemetry::span s;
   s.context = ended.own;

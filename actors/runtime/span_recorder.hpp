@@ -51,6 +51,13 @@ inline std::array<std::uint8_t, 8> new_span_id(random_source& from) noexcept {
   return std::bit_cast<std::array<std::uint8_t, 8>>(from.next() | 1U);  // all zero is not a span id
 }
 
+/// An ask to another shard has a span `serve` there, whose children are the spans of its delivery. Its id follows from that of the ask, so
+/// a mark finds its ask also if that span is not kept. The reverse is the same function.
+constexpr std::array<std::uint8_t, 8> serving_span_of(std::array<std::uint8_t, 8> ask) noexcept {
+  ask.back() ^= 1U;
+  return ask;
+}
+
 /// Records the actors' spans in the node's ring buffer. Thread-safe.
 class span_recorder {
  public:
@@ -60,6 +67,9 @@ class span_recorder {
 
   /// Records the span if the ring retains such spans.
   void record(const ended_span& ended);
+  /// The same for a span of `context` that ends now, and follows from a record. It is named after the record's first event.
+  void record_after(const storage::journal_record& r, std::string_view kind, std::uint16_t context, std::int64_t began_us,
+                    bool failed = false, std::string_view note = {});
   /// Records the time that a request or an ask has waited for a slot, if the ring retains such spans.
   void record_queue(delivery& d, std::int64_t began_us, std::int64_t ended_us, bool refused);
   /// Returns a new trace for a timer that fires, and records its root span, which links to the span that set the timer.

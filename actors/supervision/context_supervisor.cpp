@@ -117,10 +117,10 @@ class context_supervisor : public supervisor {
         return spawn_projector(*this, {s, s.faults, s.spans, s.directory, s.contexts[context_.index], s.duties}, context_, guard);
       case role::global_projector: {
         const auto& view = s.system.views[guard.where.partition - first_global_view_partition];
-        return spawn_global_projector(
-            *this,
-            {s, s.records, s.faults, s.directory, s.send_to_shard, s.global_views[view.index], s.types_to_follow, s.unreadable, s.duties},
-            view, guard);
+        return spawn_global_projector(*this,
+                                      {s, s.records, s.faults, s.spans, s.directory, s.send_to_shard, s.global_views[view.index],
+                                       s.types_to_follow, s.unreadable, s.duties},
+                                      view, guard);
       }
       case role::calls:
         return spawn_call_dispatcher(*this,

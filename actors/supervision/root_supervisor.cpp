@@ -102,7 +102,8 @@ class root_supervisor : public supervisor {
     if (which == "askClient")
       return spawn_ask_client(*this,
                               {s, s.records, s.contexts, s.transactions, s.directory, s.send_to_shard, s.open_circuits, s.is_shard_down});
-    if (which == "askServer") return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.directory, s.send_to_shard});
+    if (which == "askServer")
+      return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.spans, s.directory, s.send_to_shard});
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, s.send_to_shard});
     if (which == "recovery") {
       const auto tell = [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), may_serve_now{}); };

@@ -27,7 +27,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
       metrics(m),
       traces(r),
       faults(f),
-      random(s.seed),
+      random(s.seed + s.place.shard),
       first_sequence(j.durable()),
       history(storage::history_of(st)),
       keeps_creation_times(storage::keeps_creation_times(*st.read())),

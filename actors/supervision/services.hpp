@@ -82,10 +82,9 @@ struct services : shard_dependencies {
   alignas(64) message_dispatcher dispatcher{{*this, faults, spans, locations, contexts, failed, closing, directory}};
   actors::directory directory;
   const entity_dependencies for_entities{
-      {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, history},
+      {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, history, spans},
       faults,
       random,
-      spans,
       transactions};
   transaction_manager transactions{for_entities, metrics};
 };

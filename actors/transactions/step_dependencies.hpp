@@ -12,6 +12,7 @@
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/reference_data.hpp"
 #include "actors/runtime/shard_dependencies.hpp"
+#include "actors/runtime/span_recorder.hpp"
 
 namespace crema::actors {
 
@@ -24,6 +25,7 @@ struct step_dependencies : shard_dependencies {
   message_dispatcher& dispatcher;
   actors::directory& directory;
   const std::string& history;
+  span_recorder& spans;
 };
 
 }  // namespace crema::actors

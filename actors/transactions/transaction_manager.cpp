@@ -48,6 +48,13 @@ storage::outbox_ref stored_ref(const intent& i) noexcept {
   return {{i.lock->subject.context, i.step.request.record->partition}, {i.stored, 0}};
 }
 
+// For a partner's record in another shard than its root's. Begins the span, and returns what ends it.
+durable_callback commit_span(const step_dependencies& shared, storage::record_ptr r, std::string_view note) {
+  return [&spans = shared.spans, r = std::move(r), note, began_us = shared.time.steady_us()] {
+    spans.record_after(*r, "commit", r->subject.context, began_us, false, note);
+  };
+}
+
 }  // namespace
 
 transaction_manager::transaction_manager(const step_dependencies& shared, telemetry::metrics& metrics)
@@ -539,7 +546,8 @@ std::optional<transaction_manager::stored_steps> transaction_manager::leave(chai
     r->previous = i.step.before.last_sequence;
     r->version = i.lock->committed.version;
     r->intent = storage::intent{c.id, c.root, *reservation, i.command, step.events, last_messages(step, i.step.effects)};
-    if (!shared_.journal.append({.record = r, .deferrable = true})) return std::nullopt;
+    if (!shared_.journal.append({.record = r, .on_durable = {commit_span(shared_, r, "pending step")}, .deferrable = true}))
+      return std::nullopt;
     c.stored_intents.insert({shared_.settings.place.shard, result.last_appended = i.stored = r->sequence});
   }
   result.all = c.stored_intents;
@@ -568,6 +576,7 @@ bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
     if (root.sequence != 0) request.record->root = root;
     request.not_before = root.sequence + 1;
     request.deferrable = true;  // the barrier of its confirmation follows, and shares the commit
+    request.on_durable.push_back(commit_span(shared_, request.record, {}));
     steps.push_back({i.lock, &i.step});
   }
   if (!steps.empty() && !append(steps, shared_.records.now()).root) return false;

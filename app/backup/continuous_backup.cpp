@@ -6,7 +6,7 @@
 #include "app/backup/encrypted_store.hpp"
 #include "app/backup/s3_store.hpp"
 #include "core/base/process/process.hpp"
-#include "core/queries/health.hpp"
+#include "core/queries/health_report.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/interruptible_store.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -128,10 +128,10 @@ std::vector<telemetry::duty> continuous_backup::duties() const {
   return {commits, maintenance};
 }
 
-void continuous_backup::add_health(nlohmann::json& components) const {
+void continuous_backup::add_health(health_report& to) const {
   const auto all = duties();
-  add_duties(components, all, parts_.time.wall());
-  auto& component = components["backup"] = {{"status", duty_status(all.front())}};
+  for (const auto& d : all) to.add_duty(d, parts_.time.wall());
+  auto& component = to.details["backup"] = nlohmann::json::object();
   if (const auto age = all.front().age) component["ageMs"] = age->count();
   if (scheduler_.is_append_only()) component["appendOnly"] = true;
 }

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <future>
-#include <nlohmann/json_fwd.hpp>
 
 #include "actors/runtime/clock.hpp"
 #include "app/backup/settings.hpp"
@@ -13,6 +12,10 @@
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "storage/backup/backup_scheduler.hpp"
+
+namespace crema {
+struct health_report;
+}
 
 namespace crema::offsite {
 
@@ -51,7 +54,7 @@ class continuous_backup {
   /// Begins to send the remaining commits.
   void stop();
   /// Adds its duties, and the component `backup`. Thread-safe.
-  void add_health(nlohmann::json& components) const;
+  void add_health(health_report& to) const;
 
  private:
   std::vector<telemetry::duty> duties() const;

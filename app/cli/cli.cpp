@@ -408,12 +408,12 @@ class command_line {
   }
 
   void add_health() {
-    auto& c = add_remote(app_, "health", "Check a running node's health and list its problems",
+    auto& c = add_remote(app_, "health", "List what is wrong in the whole system, and what to do",
                          [this] { return show_health(node(), args_.live); });
-    c.add_flag("--live", args_.live, "Check liveness only; a node that fails this check needs a restart");
+    c.add_flag("--live", args_.live, "Check only the liveness of this node; a node that fails this check needs a restart");
     c.footer(
-        "Exit code 0: UP. 1: DEGRADED, DOWN, or no response. An unhealthy node may still serve, so a probe should use --live or "
-        "/actuator/health/readiness.\nExamples:\n  crema health\n  crema health --live --url "
+        "Every node gives the same list. Exit code 0: UP. 1: DEGRADED, or no response.\nThe fault may be in another process, so a probe "
+        "should use --live or /actuator/health.\nExamples:\n  crema health\n  crema health --live --url "
         "http://127.0.0.1:8081");
   }
 
@@ -653,7 +653,8 @@ class command_line {
   }
 
   void add_events() {
-    auto& c = add_remote(app_, "events", "Print the event stream of a running node", [this] { return print_events(node(), args_.events); });
+    auto& c =
+        add_remote(app_, "events", "Print the event stream of a running node", [this] { return print_events(node(), args_.events, err_); });
     c.add_option("--from", args_.events.from, "The first offset, optionally prefixed with its history id: 0123456789abcdef-17");
     c.add_flag("--follow", args_.events.follow, "Keep printing new events");
     c.add_option("--type", args_.events.type, "Only events of this type");

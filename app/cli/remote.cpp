@@ -53,7 +53,7 @@ bool is_header(std::string_view name, std::string_view wanted) {
 // Takes NDJSON in pieces, prints an event a line, and remembers how far it came in which history.
 class event_printer {
  public:
-  explicit event_printer(const remote& node) : node_(node) {}
+  event_printer(const remote& node, std::ostream& notices) : node_(node), notices_(notices) {}
 
   void take(std::string_view piece) {
     pending_ += piece;
@@ -69,32 +69,46 @@ class event_printer {
 
   void header(std::string_view name, std::string_view value) {
     if (is_header(name, "crema-history")) history_ = one_line(std::string(value));
+    if (is_header(name, "crema-from")) place_ = one_line(std::string(value));
   }
 
-  /// Where to go on; empty before the first event.
-  std::string next() const { return next_ == 0 ? std::string() : (history_.empty() ? "" : history_ + "-") + std::to_string(next_); }
+  /// ". Continue with --from …"; empty while that is where it began.
+  std::string how_to_continue() const { return place_.empty() ? "" : ". Continue with --from " + place_; }
+  bool is_incomplete() const noexcept { return is_incomplete_; }
 
  private:
   void line(std::string_view text) {
     auto event = json_or_discarded(text);
     if (!event.is_object()) return;  // a blank line is a heartbeat
-    if (const auto at = event.find("offset"); at != event.end() && at->is_number_unsigned()) next_ = at->get<std::uint64_t>() + 1;
+    if (!event.contains("eventType") && event.contains("missingShards")) {
+      is_incomplete_ = !event["missingShards"].empty();
+      node_.out.flush();
+      notices_ << text_at(event, "detail", long_text) << (is_incomplete_ ? " Events from there are left out meanwhile." : "") << std::endl;
+      return;
+    }
+    const auto at = event.find("offset");
+    const bool has_offset = at != event.end() && at->is_number_unsigned();
+    if (event.contains("_next"))
+      place_ = text_at(event, "_next", event_bytes_max);
+    else if (has_offset)
+      place_ = (history_.empty() ? "" : history_ + "-") + std::to_string(at->get<std::uint64_t>() + 1);
     if (node_.prints_json) {
       node_.out << text << '\n';
       return;
     }
-    const auto offset = next_ == 0 ? std::string("?") : std::to_string(next_ - 1);
+    const auto offset = has_offset ? dump_json(*at) : std::string("?");
     node_.out << offset << "  " << readable_time(text_at(event, "timestamp", long_text)) << "  " << text_at(event, "context", long_text)
               << "  " << text_at(event, "eventType", long_text);
-    for (const auto* shown : {"offset", "timestamp", "context", "eventType", "traceId"}) event.erase(shown);
+    for (const auto* shown : {"offset", "timestamp", "context", "eventType", "traceId", "_next"}) event.erase(shown);
     for (const auto& [name, value] : event.items())
       node_.out << "  " << one_line(name) << '=' << one_line(value.is_string() ? value.get<std::string>() : dump_json(value), 200);
     node_.out << '\n';
   }
 
   const remote& node_;
-  std::string pending_, history_;
-  std::uint64_t next_ = 0;
+  std::ostream& notices_;
+  std::string pending_, history_, place_;
+  bool is_incomplete_ = false;
 };
 
 std::optional<std::int64_t> whole_number(std::string_view text) {
@@ -297,18 +311,18 @@ int run_module_command(const remote& node, const module_command& command, const 
   return command.run({values, ask_node, visit, node.out, node.prints_json});
 }
 
-int print_events(const remote& node, const event_options& o) {
-  event_printer printer(node);
+int print_events(const remote& node, const event_options& o, std::ostream& notices) {
+  event_printer printer(node, notices);
   auto r = node.request("GET", events_target(o), {}, std::chrono::seconds(0));
   r.headers = {"Accept: application/x-ndjson"};
+  // A program that reads the JSON may rely on increasing offsets, unless it continues a partial stream.
+  if (!node.prints_json || o.from.find(',') != std::string::npos) r.headers.emplace_back("Prefer: partial");
   r.on_header = [&](std::string_view name, std::string_view value) { printer.header(name, value); };
   try {
     if (const auto a = node.send(std::move(r), [&](std::string_view piece) { printer.take(piece); }); a.status != 200) node.fail(a);
     printer.take("\n");
-  } catch (const unreachable& e) {
-    if (printer.next().empty()) throw;
-    throw unreachable(std::string(e.what()) + ". Continue with --from " + printer.next());
-  }
+  } catch (const unreachable& e) { throw unreachable(e.what() + printer.how_to_continue()); }
+  if (printer.is_incomplete()) throw command_failed("This is incomplete" + printer.how_to_continue());
   return 0;
 }
 

@@ -87,12 +87,13 @@ std::int64_t duration_ms(const char* option, std::string_view text);
 int run_module_command(const remote& node, const module_command& command, const std::vector<std::string>& values);
 
 struct event_options {
-  std::string from;  ///< an offset, optionally after its history id; empty: the first
+  std::string from;  ///< a position, as the HTTP API has it; empty: the first event
   bool follow = false;
   std::string type, context;
   std::optional<std::uint64_t> id;
 };
-int print_events(const remote& node, const event_options& o);
+/// Reports to `notices` which shards are missing.
+int print_events(const remote& node, const event_options& o, std::ostream& notices);
 
 struct fault_options {
   std::string target, kind;

@@ -70,13 +70,6 @@ std::string words_of_child(const json& child) {
 }
 
 // "/mypages: building, 42 % (4200 of 10000)"
-std::string words_of_build(const json& build) {
-  const auto done = number_at(build, "done"), total = number_at(build, "total");
-  const auto words = "/" + text_at(build, "name") + ": " + text_at(build, "state") + ", ";
-  if (total == 0) return words + counted(done, "key examined", "keys examined");
-  return words + std::to_string(100 * done / total) + " % (" + std::to_string(done) + " of " + std::to_string(total) + ")";
-}
-
 bool has_nothing_to_report(const json& child) { return number_at(child, "restarts") == 0 && text_at(child, "lastFailure").empty(); }
 
 std::string kind_of(const std::string& name) { return name.substr(0, name.find_last_not_of("0123456789") + 1); }
@@ -108,6 +101,7 @@ std::string reason_of(const json& item, const std::string& receiver) {
   auto state = text_at(item, "state");
   const auto context = receiver.substr(0, receiver.find('/'));
   if (state == "failing") return words_of_failure(item);
+  if (state == "receiver down") return context + with_program_name(" is down; see: crema health");
   if (state == "context stopped") return context + with_program_name(" is stopped; start it: crema context start ") + context;
   if (state == "paused") return context + with_program_name(" is paused after a restore; see: crema calls resume --help");
   if (state == "circuit open") return "the circuit of " + context + " is open";
@@ -408,12 +402,25 @@ void print_microservices(std::ostream& out, const json& microservices) {
   out << '\n';
 }
 
-// One line for each status, DOWN first.
-void print_microservice_health(std::ostream& out, const json& details) {
-  std::map<std::string, json> by_status;
-  for (const auto& [name, status] : details.items())
-    if (status.is_string()) by_status[status.get<std::string>()].push_back(name);
-  for (const auto& [status, names] : by_status) out << "  microservices " << one_line(status) << ": " << joined(names) << '\n';
+// "3 messages, the view mypages, the book drinks"
+std::string words_of_waiting_work(const json& waiting) {
+  json all = json::array();
+  if (const auto messages = number_at(waiting, "messages"); messages > 0) all.push_back(counted(messages, "message", "messages"));
+  for (const auto& view : array_at(waiting, "views")) all.push_back("the view " + view.get<std::string>());
+  for (const auto& book : array_at(waiting, "books")) all.push_back("the book " + book.get<std::string>());
+  return joined(all);
+}
+
+void print_conditions(std::ostream& out, const json& document) {
+  out << text_at(document, "status") << '\n';
+  for (const auto& c : array_at(document, "conditions")) {
+    out << '\n' << text_at(c, "summary", long_text) << "  (" << text_at(c, "severity") << ", since " << time_at(c, "since") << " UTC)\n";
+    const auto waiting = words_of_waiting_work(member_at(c, "waiting"));
+    for (const auto& line :
+         {text_at(c, "detail", long_text), waiting.empty() ? "" : "Waiting: " + waiting + ".", text_at(c, "remedy", long_text)})
+      if (!line.empty()) out << "  " << line << '\n';
+    if (c.contains("command")) out << "    " << text_at(c, "command", long_text) << '\n';
+  }
 }
 
 void print_cluster(std::ostream& out, const json& document) {
@@ -460,25 +467,19 @@ int watch_report(const remote& node, const std::string& target, std::ostream& er
 
 }  // namespace
 
+// Everybody may ask a probe, also the one above several systems.
 int show_health(const remote& node, bool live) {
-  const auto a = node.send(node.request("GET", live ? "/actuator/health/liveness" : "/actuator/health"));
+  auto a = node.send(node.request("GET", live ? "/actuator/health/liveness" : "/actuator/conditions"));
+  const auto* const fix = a.status == 404                      ? "give --url the prefix of a system"
+                          : a.status == 401 || a.status == 403 ? "give an operator's --token"
+                                                               : nullptr;
+  if (fix != nullptr) a = node.send(node.request("GET", "/actuator/health"));
   const auto health = json_or_discarded(a.body);
   const auto state = text_at(health, "status", long_text);
   if (state.empty()) node.fail(a);
   node.print(health, [&](const json& document) {
-    node.out << state << '\n';
-    const auto& components = member_at(document, "components");
-    print_microservice_health(node.out, member_at(member_at(components, "microservices"), "details"));
-    std::set<std::string> said;  // each shard has its own component
-    for (const auto& [name, c] : components.items()) {
-      if (name == "microservices") continue;
-      if (text_at(c, "status") == "DOWN" && array_at(c, "problems").empty())
-        node.out << "  " << one_line(name) << ": " << one_line(dump_json(c), long_text) << '\n';
-      for (const auto& p : array_at(c, "problems"))
-        if (p.is_string() && said.insert(p.get<std::string>()).second)
-          node.out << "  " << one_line(p.get<std::string>(), long_text) << '\n';
-      for (const auto& build : array_at(c, "unfinished")) node.out << "  " << one_line(name) << ": " << words_of_build(build) << '\n';
-    }
+    print_conditions(node.out, document);
+    if (fix != nullptr) node.out << "This is the status of one process. For the whole system and the reasons, " << fix << ".\n";
   });
   return state == "UP" ? 0 : 1;
 }
@@ -501,7 +502,7 @@ int show_actors(const remote& node, const std::string& what, bool watch, std::os
     const auto& actors = array_at(document, "actors");
     print_actors(out, document, aggregate, watch ? watched_rows_max : actors.size());
     if (!aggregate.empty())
-      out << "\nIts state: " << node.request("GET", "/ui/console/supervision/" + aggregate).url
+      out << "\nIts state: " << node.request("GET", "/ui/console?aggregate=" + aggregate).url
           << with_program_name("\nIts trace: crema trace ") << aggregate << '\n';
     else if (!actors.empty() && number_at(actors[0], "mailbox") > 0)
       out << with_program_name("\nThe mailbox of the first: crema actors ") << text_at(actors[0], "aggregate") << '\n';

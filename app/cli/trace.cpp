@@ -243,7 +243,7 @@ std::string drawn_conversation(const json& root, timestamp started, const termin
     rows.front() += std::string(blanks + 1, ' ') + time + "  " + bar_of(l, all, bar_columns, t.utf8);
     for (const auto& row : rows) out += row.substr(0, row.find_last_not_of(' ') + 1) + "\n";
   }
-  if (member_at(root, "marksComplete") == false) out += "Failures may be missing: this node does not have all spans.\n";
+  if (member_at(root, "marksComplete") == false) out += "Failures may be missing: a node does not answer, or no longer has its spans.\n";
   return out;
 }
 
@@ -403,7 +403,8 @@ std::string drawn_tree(const json& tree, const terminal& t) {
   for (const auto& root : steps_of(tree)) out += (out.empty() ? "" : "\n") + drawn_conversation(root, started, t);
   if (const auto hidden = joined(tree, "hiddenContexts"); !hidden.empty())
     out += "\nSteps of these contexts are left out, because your roles may not read all their rows: " + hidden + ".\n";
-  if (!tree.value("complete", true)) out += "\nThe trace is truncated: older conversations or late messages are missing.\n";
+  if (!tree.value("complete", true))
+    out += "\nThe trace is truncated: it lacks older conversations, late messages, or the steps of a microservice that is down.\n";
   return out;
 }
 

@@ -17,6 +17,8 @@ namespace crema::commands {
 
 namespace {
 
+constexpr const char* keys_duty = "issuerKeys";
+
 // Null: a server on this machine, without TLS.
 std::shared_ptr<const outbound::trust> trust_for(const std::string& setting, const std::string& url, const char* why_tls) {
   outbound::check_url(setting, url);
@@ -50,19 +52,22 @@ http::issuer_transport issuer_connection::to_issuer() {
   };
 }
 
-issuer_keys::issuer_keys(std::string url, std::filesystem::path file)
+issuer_keys::issuer_keys(std::string url, std::filesystem::path file, std::chrono::seconds every, const actors::clock& time)
     : url_(std::move(url)),
       file_(std::move(file)),
+      every_(every),
+      time_(time),
       trusted_(trust_for("security.keysUrl", url_, ": otherwise an attacker could replace the keys in transit.")) {
   storage::make_private_directories(file_.parent_path());
   bool changed = false;
   const auto why = fetch(changed);
   if (why.empty()) return;
   if (!std::filesystem::exists(file_)) throw std::runtime_error("security.keysUrl: cannot fetch keys from " + url_ + " (" + why + ").");
+  progress_.fail(keys_duty, why);
   telemetry::log(telemetry::level::warn, "the token issuer does not respond; using the cached keys", {{"url", url_}, {"why", why}});
 }
 
-std::string issuer_keys::fetch(bool& changed) const {
+std::string issuer_keys::fetch(bool& changed) {
   const auto got = outbound::send_and_wait(json_request(url_, trusted_));
   if (!got.failure_reason.empty()) return got.failure_reason;
   if (got.status != 200) return "status " + std::to_string(got.status);
@@ -70,22 +75,30 @@ std::string issuer_keys::fetch(bool& changed) const {
   std::ifstream in(file_, std::ios::binary);
   changed = std::string{std::istreambuf_iterator<char>(in), {}} != got.body;
   if (changed) storage::replace_file(file_, got.body);
+  progress_.succeed(keys_duty, time_.steady_ms());
   return {};
 }
 
-std::jthread issuer_keys::refresh_periodically(std::chrono::seconds every, std::function<void()> on_change) const {
-  return std::jthread([this, every, on_change = std::move(on_change)](const std::stop_token& stop) {
+telemetry::duty issuer_keys::duty() const {
+  return progress_.report(keys_duty, time_.steady_ms(), 5 * std::chrono::milliseconds(every_) / 2);
+}
+
+std::jthread issuer_keys::refresh_periodically(std::function<void()> on_change) {
+  return std::jthread([this, on_change = std::move(on_change)](const std::stop_token& stop) {
     process::name_thread("issuer keys");
     std::mutex mutex;
     std::condition_variable_any ended;
-    for (std::unique_lock lock(mutex); !ended.wait_for(lock, stop, every, [&] { return stop.stop_requested(); });) {
+    for (std::unique_lock lock(mutex); !ended.wait_for(lock, stop, every_, [&] { return stop.stop_requested(); });) {
       bool changed = false;
       try {
         const auto why = fetch(changed);
-        if (!why.empty())
+        if (!why.empty()) {
+          progress_.fail(keys_duty, why);
           telemetry::log(telemetry::level::warn, "cannot refresh the token keys; keeping the old keys", {{"url", url_}, {"why", why}});
+        }
         if (changed) on_change();
       } catch (const std::exception& e) {
+        progress_.fail(keys_duty, e.what());
         telemetry::log(telemetry::level::error, "cannot store the token keys; keeping the old keys", {{"why", e.what()}});
       }
     }

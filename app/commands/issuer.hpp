@@ -8,7 +8,9 @@
 #include <string>
 #include <thread>
 
+#include "actors/runtime/clock.hpp"
 #include "app/outbound/client.hpp"
+#include "core/base/telemetry/duty.hpp"
 #include "http/access/issuer.hpp"
 
 namespace crema::commands {
@@ -32,19 +34,24 @@ class issuer_keys {
  public:
   /// Fetches the keys once. Throws std::invalid_argument for an untrustworthy URL, and std::runtime_error if the fetch fails and there are
   /// no earlier keys.
-  issuer_keys(std::string url, std::filesystem::path file);
+  issuer_keys(std::string url, std::filesystem::path file, std::chrono::seconds every, const actors::clock& time);
 
   const std::filesystem::path& file() const noexcept { return file_; }
   /// Refreshes the keys on the returned thread. Calls `on_change` when they have changed.
-  [[nodiscard]] std::jthread refresh_periodically(std::chrono::seconds every, std::function<void()> on_change) const;
+  [[nodiscard]] std::jthread refresh_periodically(std::function<void()> on_change);
+  /// It is overdue once two refreshes in a row have failed. Thread-safe.
+  telemetry::duty duty() const;
 
  private:
   /// Returns an error message, or "" if the keys are in the file. Sets `changed` if they differ from before.
-  std::string fetch(bool& changed) const;
+  std::string fetch(bool& changed);
 
   const std::string url_;
   const std::filesystem::path file_;
+  const std::chrono::seconds every_;
+  const actors::clock& time_;
   std::shared_ptr<const outbound::trust> trusted_;
+  telemetry::duty_progress progress_{time_.steady_ms()};
 };
 
 }  // namespace crema::commands

@@ -20,7 +20,7 @@
 #include "core/base/tls/certificate_expiries.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health.hpp"
+#include "core/queries/health_report.hpp"
 #include "core/values/time_zone_rules.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
@@ -56,6 +56,7 @@ http::server_settings facade_settings_of(const config::values& v, const config::
   auto settings = s.http;
   settings.audit_file = std::filesystem::path(s.data_directory) / "logs" / "audit.log";
   if (keys != nullptr) settings.tokens.keys_file = keys->file();
+  settings.node = s.cluster.node;
   settings.pages = embedded_pages();
   settings.explained = dump_json(config::explain_json(v));
   return settings;
@@ -125,8 +126,8 @@ std::string url_for_browsers(const http::server_settings& s, std::uint16_t port)
   return (s.certificate_file.empty() ? "http://" : "https://") + host + ":" + std::to_string(port);
 }
 
-// Adds a point to each system's time series.
-void sample_metrics(served_systems& systems, const commands::shared_dependencies& shared) try {
+// Adds a point to each system's time series, and to what its conditions follow from.
+void sample_metrics(served_systems& systems, const http::server& server, const commands::shared_dependencies& shared) try {
   double pages = 0, resident = 0;
   std::ifstream("/proc/self/statm") >> pages >> resident;
   const telemetry::process_usage process{resident * static_cast<double>(::sysconf(_SC_PAGESIZE)),
@@ -134,17 +135,18 @@ void sample_metrics(served_systems& systems, const commands::shared_dependencies
   const telemetry::time_series::moment now{shared.time.wall().ms, shared.time.steady_ms()};
   const auto readings = shared.metrics.read();
   for (auto& s : systems.all) s.recent_metrics.add(readings, process, now);
+  server.sample_conditions(readings);
 } catch (const std::exception& e) {  // then nothing is known of this moment
   telemetry::log(level::warn, "cannot sample the metrics", {{"reason", e.what()}});
 }
 
 // Takes a first point at once. The thread ends with what is returned, which the systems outlive.
-std::jthread start_metrics_sampler(served_systems& systems, const commands::shared_dependencies& shared,
+std::jthread start_metrics_sampler(served_systems& systems, const http::server& server, const commands::shared_dependencies& shared,
                                    const std::function<std::vector<telemetry::duty>()>& duties) {
   telemetry::duty_monitor monitor(shared.metrics);
   monitor.update(duties());
-  sample_metrics(systems, shared);
-  return std::jthread([&systems, &shared, duties, monitor](const std::stop_token& stop) mutable {
+  sample_metrics(systems, server, shared);
+  return std::jthread([&systems, &server, &shared, duties, monitor](const std::stop_token& stop) mutable {
     process::name_thread("metrics");
     std::mutex mutex;
     std::condition_variable_any ended;
@@ -153,7 +155,7 @@ std::jthread start_metrics_sampler(served_systems& systems, const commands::shar
     while (!ended.wait_until(lock, stop, next += telemetry::time_series::step, [&] { return stop.stop_requested(); })) {
       check_time_zone_rules();
       monitor.update(duties());
-      sample_metrics(systems, shared);
+      sample_metrics(systems, server, shared);
       telemetry::expire_access_log();
     }
   });
@@ -231,12 +233,9 @@ running_node::running_node(const commands::system_catalog& catalog, cli::serve_o
 
   systems_->start();
   auto& first = systems_->all.front();
-  client_->connect({first.runs->facade(), [this]() -> auto& { return *topics_;
-}
-, &first.traces, settings_.http.page_size_max
-}  // namespace crema
-);
-sampler_ = start_metrics_sampler(*systems_, *shared_, [this] { return duties(); });
+  const auto topics = [this]() -> feed::event_feed& { return *topics_; };
+  client_->connect({first.runs->facade(), topics, &first.traces, settings_.http.page_size_max});
+  sampler_ = start_metrics_sampler(*systems_, *server_, *shared_, [this] { return duties(); });
 }
 
 void running_node::make_server() {
@@ -246,26 +245,29 @@ void running_node::make_server() {
     telemetry::log(level::warn,
                    "security.insecure: any client that reaches the port has full access; a proxy in front must control access");
   const auto keys_file = std::filesystem::path(settings_.data_directory) / "issuer-keys.json";
-  if (!http.tokens.keys_url.empty()) keys_ = std::make_unique<commands::issuer_keys>(http.tokens.keys_url, keys_file);
+  if (!http.tokens.keys_url.empty())
+    keys_ = std::make_unique<commands::issuer_keys>(http.tokens.keys_url, keys_file, http.tokens.keys_every, time_);
   if (!http.sign_in.client_id.empty()) issuer_ = std::make_unique<commands::issuer_connection>(http.tokens.issuer);
-  http.add_health = [this, &all](const std::string& prefix, nlohmann::json& components) {
-    add_duties(components, duties(), time_.wall());
-    if (const auto& backup = std::ranges::find(all, prefix, &commands::served_system::prefix)->backup) backup->add_health(components);
+  http.add_health = [this, &all](const std::string& prefix, health_report& to) {
+    for (const auto& d : duties()) to.add_duty(d, time_.wall());
+    if (const auto& backup = std::ranges::find(all, prefix, &commands::served_system::prefix)->backup) backup->add_health(to);
   };
   http.take_backup = [&all](const std::string& prefix, const std::string& into, auto done) {
     std::ranges::find(all, prefix, &commands::served_system::prefix)->single_backups->start(into, std::move(done));
   };
   std::vector<http::mounted> mounts;
   mounts.reserve(all.size());
-  for (auto& s : all) mounts.push_back({s.prefix, &s.runs->facade(), &s.traces, &s.recent_metrics, &*topics_, webhook_dependencies_of(s)});
+  for (auto& s : all)
+    mounts.push_back({s.prefix, &s.runs->facade(), &s.traces, &s.recent_metrics, &*topics_, webhook_dependencies_of(s), &s.metrics});
   server_.emplace(facade_settings_of(options_.settings, settings_, keys_.get()), mounts, metrics_,
                   issuer_ ? issuer_->to_issuer() : http::issuer_transport());
-  if (keys_) key_refresher_ = keys_->refresh_periodically(http.tokens.keys_every, [this] { server_->reload_keys(); });
+  if (keys_) key_refresher_ = keys_->refresh_periodically([this] { server_->reload_keys(); });
 }
 
 // Those that belong to no shard.
 std::vector<telemetry::duty> running_node::duties() const {
   std::vector all{time_zone_duty()};
+  if (keys_) all.push_back(keys_->duty());
   for (const auto& task : tasks_) std::ranges::move(task->duties(), std::back_inserter(all));
   std::ranges::move(client_->duties(), std::back_inserter(all));
   return all;

@@ -1,9 +1,12 @@
 #include "cluster/facade/cluster_facade.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
 #include "actors/reports/reports.hpp"
+#include "core/queries/health_report.hpp"
 
 namespace crema::cluster {
 
@@ -76,13 +79,14 @@ bool cluster_facade::live() const noexcept {
   return (!here || here->live()) && !faults_->is_zombie();
 }
 
-nlohmann::json cluster_facade::health() const {
+health_report cluster_facade::health() const {
   const auto here = forwarder_->leader().here;
-  auto all = here ? here->health() : nlohmann::json::object();
+  auto all = here ? here->health() : health_report();
   if (!here && !is_remote()) actors::add_builds_health(all, actors::readable_builds(parts_.queries.store()));
   if (!here && parts_.transport != nullptr)
     actors::add_services_health(all, parts_.system, *parts_.settings, *parts_.transport, is_remote() ? nullptr : &parts_.queries.store());
-  all["cluster"] = parts_.host.status();
+  all.details["cluster"] = nlohmann::json::object();
+  std::ranges::move(parts_.host.conditions(parts_.system), std::back_inserter(all.conditions));
   return all;
 }
 

@@ -29,6 +29,7 @@
 #include "cluster/facade/shard_reader.hpp"
 #include "core/ports/service_transport.hpp"
 #include "core/ports/system_facade.hpp"
+#include "core/queries/condition.hpp"
 
 namespace crema::cluster {
 
@@ -61,6 +62,7 @@ class facade_host {
   virtual std::uint64_t reported_next_sequence() const noexcept = 0;
   /// The cluster as this node knows it: docs/cluster.md.
   virtual nlohmann::json status() const = 0;
+  virtual std::vector<condition> conditions(const system_declaration& system) const = 0;
   /// Leader only.
   virtual void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) = 0;
 };
@@ -124,7 +126,7 @@ class cluster_facade final : public shard_facade {
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override { return parts_.host.subscribe(std::move(wake)); }
   bool ready() const noexcept override;
   bool live() const noexcept override;
-  nlohmann::json health() const override;
+  health_report health() const override;
   nlohmann::json cluster_status() const override { return parts_.host.status(); }
   /// For a report that needs the leader's actors, other nodes throw query_rejected, which names the node to ask.
   nlohmann::json inspect(std::string_view report) const override { return leader_here()->inspect(report); }
@@ -132,7 +134,9 @@ class cluster_facade final : public shard_facade {
   void change_node(const std::string& name, node_change what, std::function<void(std::optional<rejection>)> done) override;
   std::string metrics() const override { return parts_.metrics(); }
   nlohmann::json traces(std::string_view trace_id) const override { return parts_.traces(trace_id); }
-  nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const override { return leader_here()->causal_tree(context, id); }
+  std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t context, std::uint64_t id) const override {
+    return leader_here()->causal_tree(context, id);
+  }
   nlohmann::json holds(std::optional<std::uint16_t> context) const override { return leader_here()->holds(context); }
   nlohmann::json outbox(const backlog_filter& filter) const override { return leader_here()->outbox(filter); }
   nlohmann::json calls(const backlog_filter& filter) const override { return leader_here()->calls(filter); }

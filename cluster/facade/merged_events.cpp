@@ -1,6 +1,7 @@
 #include "cluster/facade/merged_events.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -22,7 +23,7 @@ struct shard_events {
 };
 
 struct merge_cursor final : event_cursor {
-  std::uint64_t next = 0;
+  event_position next;
   std::vector<shard_events> shards;
 };
 
@@ -30,19 +31,28 @@ struct merge_cursor final : event_cursor {
 
 event_page merged_events(const event_query& query, shard_range shards, const event_sources& sources) {
   auto cursor = std::dynamic_pointer_cast<merge_cursor>(query.trail);
-  if (!cursor || cursor->next != query.from) (cursor = std::make_shared<merge_cursor>())->shards.resize(shards.count);
+  if (!cursor || cursor->next != query.position()) {
+    cursor = std::make_shared<merge_cursor>();
+    cursor->next = query.position();
+    cursor->shards.resize(shards.count);
+  }
   auto& parts = cursor->shards;
+  const auto is_missing = [&](shard_id i) { return sources.missing[shards.first + i]; };
   shard_mask was_read;
   const auto read = [&](shard_id i) {
     auto wanted = query;
     wanted.trail.reset();
-    wanted.from = std::max(query.from, parts[i].page.next);
+    wanted.begin_at({std::max(cursor->next.from_in(shards.first + i), parts[i].page.next)});
     if (sources.is_remote(shards.first + i))
       wanted.limit = std::max(query.limit, std::min(2 * parts[i].limit, events_read_ahead_max / shards.count));
     parts[i] = {sources.read(shards.first + i, wanted), 0, wanted.limit};
     was_read.set(i);
   };
-  const auto first = [&] { return std::ranges::min_element(parts, {}, &shard_events::position); };
+  const auto first = [&] {
+    return std::ranges::min_element(parts, {}, [&](const shard_events& part) {
+      return is_missing(static_cast<shard_id>(&part - parts.data())) ? std::numeric_limits<std::uint64_t>::max() : part.position();
+    });
+  };
 
   event_page all;
   for (auto at = first(); all.events.size() < query.limit || !at->has_event(); at = first()) {
@@ -56,12 +66,17 @@ event_page merged_events(const event_query& query, shard_range shards, const eve
       break;
     }
   }
-  all.next = cursor->next = std::max(first()->position(), all.events.empty() ? query.from : all.events.back().offset + 1);
-  if (!all.at_end) all.trail = cursor;
+  auto start = query.from;
+  for (const auto& [shard, own] : query.lagging) start = std::min(start, own);
+  all.next = std::max(first()->position(), all.events.empty() ? start : all.events.back().offset + 1);
+  all.missing = sources.missing;
   for (shard_id i = 0; all.at_end && !all.waits && i < shards.count; ++i) {
+    if (is_missing(i)) continue;
     if (!parts[i].has_event() && !was_read[i]) read(i);
     all.waits = parts[i].has_event() || !parts[i].page.at_end;
   }
+  cursor->next.advance(all.next, all.missing);
+  if (!all.at_end) all.trail = cursor;
   return all;
 }
 

@@ -365,8 +365,9 @@ class shard_calls {
     const auto to = whom_to_ask();
     const auto now_ms = parts_.time.steady_ms();
     const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
+    const bool is_down = parts_.is_down();
     std::unique_lock lock(mutex_);
-    const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || now_ms >= w.deadline_ms; });
+    const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || is_down || now_ms >= w.deadline_ms; });
     held_.clear();      // they were never sent, so they count as lost
     last_for_row_ = 0;  // a lost question must not hold up later ones
     pass_on(waiting_.numbers_if(may_be_lost), to, std::move(lock));

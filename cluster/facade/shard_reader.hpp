@@ -50,6 +50,7 @@ class shard_reader final : public storage::store {
     actors::runtime_settings runtime{};                                      ///< for the limits of queries
     std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
     std::chrono::milliseconds time_limit{0};                                 ///< of each question
+    std::function<bool()> is_down = [] { return false; };                    ///< as of other_nodes: questions fail with the next tick
   };
 
   explicit shard_reader(parts p);

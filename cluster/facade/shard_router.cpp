@@ -19,7 +19,7 @@
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
-#include "core/queries/health.hpp"
+#include "core/queries/health_report.hpp"
 #include "core/queries/row_lookup.hpp"
 #include "core/queries/row_order.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -132,13 +132,7 @@ nlohmann::json merge_cluster_status(const std::vector<nlohmann::json>& shards) {
 }
 
 rejection shard_router::naming(shard_mask missing, rejection why) const {
-  auto names = (missing.count() == 1 ? "shard " : "shards ") + list_shards(missing);
-  if (!system().microservices.empty()) {
-    names.clear();
-    for (shard_id shard = 0; shard < count(); ++shard)
-      if (missing[shard]) names.append(names.empty() ? "" : " and ").append(describe_shard(system(), {shard, count()}));
-  }
-  why.detail = capitalized(std::move(names)) + (missing.count() == 1 ? " is" : " are") + " unavailable. " + why.detail;
+  why.detail = describe_unavailable(system(), missing, count()) + " " + why.detail;
   return why;
 }
 
@@ -261,23 +255,31 @@ void shard_router::await_linearizable_of(const query_scope& reads, std::function
       why ? next(std::move(why)) : parts_.levelling->raise_watermarks(all, [next] { next(std::nullopt); });
     };
   if (all.count == 1 && !is_down(all.first)) return shards_[all.first]->await_linearizable(std::move(go));
-  await_shards(all, [go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
+  await_shards(all, {}, [go = std::move(go)](shard_mask, std::optional<rejection> why) { go(std::move(why)); });
 }
 
-void shard_router::await_shards(shard_range wanted, std::function<void(shard_mask, std::optional<rejection>)> go) {
+shard_mask shard_router::without_leader_in(shard_range of) const {
+  shard_mask found;
+  for (auto shard = of.first; shard < of.end(); ++shard)
+    if (const auto* const others = shards_[shard]->others()) found[shard] = others->is_down() || !others->has_leader();
+  return found;
+}
+
+void shard_router::await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask, std::optional<rejection>)> go) {
   const auto missing = std::make_shared<std::atomic<std::uint64_t>>(0);
   const auto all = std::make_shared<gathering>(wanted.count, [this, missing, go = std::move(go)](std::optional<rejection> why) {
     const shard_mask shards(missing->load());
     go(shards, why ? std::optional(naming(shards, std::move(*why))) : std::nullopt);
   });
   for (auto shard = wanted.first; shard < wanted.end(); ++shard) {
-    auto take = [all, missing, shard, others = shards_[shard]->others()](std::optional<rejection> why) {
+    // Other requests still wait for the next leader of a shard that was only skipped.
+    auto take = [all, missing, shard, others = skipped[shard] ? nullptr : shards_[shard]->others()](std::optional<rejection> why) {
       if (why) *missing |= std::uint64_t{1} << shard;
       if (why && others != nullptr) others->mark_unavailable();
       all->add(std::move(why));
     };
-    is_unavailable(*shards_[shard]) ? take(is_down(shard) ? has_too_few_nodes() : has_no_leader())
-                                    : shards_[shard]->await_linearizable(std::move(take));
+    skipped[shard] || is_unavailable(*shards_[shard]) ? take(is_down(shard) ? has_too_few_nodes() : has_no_leader())
+                                                      : shards_[shard]->await_linearizable(std::move(take));
   }
 }
 
@@ -285,10 +287,12 @@ void shard_router::await_shards(shard_range wanted, std::function<void(shard_mas
 void shard_router::await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> go) {
   if (is_starting()) return go(still_starting());
   const bool has_copies = reads.collection && !reads.collection->view && system().contexts[reads.collection->index].is_reference_data;
-  const auto wanted = shards_for({has_copies ? std::nullopt : reads.collection});
-  await_shards(wanted, [wanted, go = std::move(go)](shard_mask missing, std::optional<rejection> why) {
-    missing.count() < wanted.count ? go(missing) : go(std::move(*why));
-  });
+  const auto wanted = shards_for(reads.is_stream ? reads : query_scope{has_copies ? std::nullopt : reads.collection});
+  const auto skipped = reads.is_stream ? without_leader_in(wanted) : shard_mask();
+  await_shards(wanted, skipped.count() < wanted.count ? skipped : shard_mask(),
+               [wanted, go = std::move(go)](shard_mask missing, std::optional<rejection> why) {
+                 missing.count() < wanted.count ? go(missing) : go(std::move(*why));
+               });
 }
 
 std::int64_t shard_router::lag_ms() const noexcept {
@@ -384,13 +388,17 @@ event_page shard_router::events_of(shard_id shard, event_query query) const {
 
 event_page shard_router::events(const event_query& query) const {
   const auto sources = recorders_of(query);
+  const auto missing = query.may_be_partial ? without_leader_in(sources) : shard_mask();
+  if (missing.count() == sources.count) return {.at_end = true, .missing = missing};
   if (query.context && query.id) {
-    auto part = events_of(sources.first, query);
-    part.next = std::max(part.next, query.from);  // never back: the leader's events may be ahead of its metadata
+    auto own = query;
+    own.begin_at({query.position().from_in(sources.first)});
+    auto part = events_of(sources.first, own);
+    part.next = std::max(part.next, own.from);  // never back: the leader's events may be ahead of its metadata
     return part;
   }
-  auto all = merged_events(query, sources,
-                           {std::bind_front(&shard_router::events_of, this), [this](shard_id s) { return shards_[s]->queries_wait({}); }});
+  const auto is_remote = [this](shard_id shard) { return shards_[shard]->queries_wait({}); };
+  auto all = merged_events(query, sources, {std::bind_front(&shard_router::events_of, this), is_remote, missing});
   if (all.waits && parts_.levelling != nullptr) parts_.levelling->raise_watermarks(sources);
   return all;
 }
@@ -402,10 +410,18 @@ std::uint64_t shard_router::furthest_end(shard_range of) const {
 }
 
 // Another microservice must not hold a context's stream back: that may be down since long ago.
-std::uint64_t shard_router::stream_end(const event_query& of) const {
+// A partial stream begins at each shard's own watermark, so that a shard which is down does not send it back in the others.
+event_position shard_router::stream_end(const event_query& of) const {
   const auto sources = recorders_of(of);
-  auto end = furthest_end(sources);
-  for (auto shard = sources.first; shard < sources.end(); ++shard) end = std::min(end, watermark(shard) * count() + shard);
+  event_position end{furthest_end(sources)};
+  for (auto shard = sources.first; shard < sources.end(); ++shard) {
+    const auto own = watermark(shard) * count() + shard;
+    if (own >= end.from) continue;
+    if (!of.may_be_partial)
+      end.from = own;
+    else
+      end.lagging[shard] = own;
+  }
   return end;
 }
 
@@ -427,25 +443,9 @@ bool shard_router::live() const noexcept {
   return std::all_of(shards_.begin(), shards_.end(), [](const auto* s) { return s->live(); });
 }
 
-nlohmann::json shard_router::health() const {
-  nlohmann::json all;
-  for (std::size_t shard = 0; shard < count(); ++shard) {
-    const auto of_shard = shards_[shard]->health();
-    for (const auto& [name, component] : of_shard.items()) {
-      if (name == "duties")
-        merge_duties(all, component);
-      else if (name != "cluster")
-        all[name + " of shard " + std::to_string(shard)] = component;
-    }
-  }
-  auto status = cluster_status();
-  if (status.is_null()) return all;
-  if (const auto found = status.find("microservices"); found != status.end()) {
-    const bool are_up = std::ranges::all_of(*found, [](const auto& m) { return m.at("status") == "UP"; });
-    all["microservices"] = {{"status", are_up ? "UP" : "DOWN"}};
-    for (const auto& m : *found) all["microservices"]["details"][m.at("name").get<std::string>()] = m.at("status");
-  }
-  all["cluster"] = std::move(status);
+health_report shard_router::health() const {
+  health_report all;
+  for (std::size_t shard = 0; shard < count(); ++shard) all.add_shard(shard, shards_[shard]->health());
   return all;
 }
 

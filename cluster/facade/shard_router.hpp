@@ -2,7 +2,8 @@
 //
 // A command goes to its aggregate's shard (placement.hpp). Pages, finder results and events are read from every shard and merged. An
 // event's offset encodes its shard: `sequence · shards + shard`. An event is published only once no other shard can record an
-// earlier one (shard_levelling.hpp), so subscribers see strictly increasing offsets.
+// earlier one (shard_levelling.hpp), so subscribers see strictly increasing offsets. A partial stream does not wait for a shard without a
+// leader, so its offsets increase only within each shard.
 //
 // In a system of microservices, a request needs only the shards of the microservice that it concerns.
 //
@@ -62,11 +63,11 @@ class shard_router final : public system_facade {
   /// Empty on a node that has no replica of shard 0, and has not heard its leader since the start.
   std::string_view history() const noexcept override { return shards_.front()->history(); }
   std::uint64_t next_offset() const override { return furthest_end({0, count()}); }
-  std::uint64_t stream_end(const event_query& of) const override;
+  event_position stream_end(const event_query& of) const override;
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) override;
   bool ready() const noexcept override;
   bool live() const noexcept override;
-  nlohmann::json health() const override;
+  health_report health() const override;
   nlohmann::json cluster_status() const override;
   nlohmann::json traces(std::string_view trace_id) const override { return shards_.front()->traces(trace_id); }
   std::string metrics() const override { return shards_.front()->metrics(); }
@@ -88,7 +89,9 @@ class shard_router final : public system_facade {
   rejection naming(shard_mask missing, rejection why) const;
   rejection unavailable(shard_id shard) const;
   void ask_in(shard_id shard, command_request request, response_handler on_answer);
-  void await_shards(shard_range wanted, std::function<void(shard_mask missing, std::optional<rejection> why)> go);
+  shard_mask without_leader_in(shard_range of) const;
+  /// The `skipped` ones count as missing.
+  void await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask missing, std::optional<rejection> why)> go);
   bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
   bool is_global(collection_ref from) const { return from.view && system().views[from.index].is_global(); }
   void fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/declaration.hpp>
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
 
@@ -140,7 +141,7 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
 }
 
 // Checks connections between running nodes. A node that has just started may not have been dialled yet.
-void evaluate_connections(const cluster_view& v, std::vector<std::string>& problems) {
+void evaluate_connections(const cluster_view& v, std::vector<condition>& found) {
   constexpr std::uint64_t dialled_within_ms = 3000;
   const auto is_settled = [&](const auto& r) { return v.nodes.contains(r.first) && r.second.up_ms >= dialled_within_ms; };
   for (const auto& from : v.reports)
@@ -148,40 +149,72 @@ void evaluate_connections(const cluster_view& v, std::vector<std::string>& probl
       if (from.first == to.first || !is_settled(from) || !is_settled(to) || !is_reached(v, to.first)) continue;
       if (from.second.reachable_peers.contains(to.first)) continue;
       if (to.second.reachable_peers.contains(from.first))
-        problems.push_back("The connection from " + from.first + " to " + to.first + " is down.");
+        found.push_back({condition_type::connection_down, {}, "The connection from " + from.first + " to " + to.first + " is down."});
       else if (from.first < to.first)
-        problems.push_back("The connection between " + from.first + " and " + to.first + " is down.");
+        found.push_back({condition_type::connection_down, {}, "The connection between " + from.first + " and " + to.first + " is down."});
     }
+  for (auto& c : found) c.causes = {{condition_type::microservice_down}, {condition_type::node_down}};  // reports of it may be old
 }
+
+// How the running nodes get on with each other. Each detail is a problem of the status.
+std::vector<condition> evaluate_nodes(const cluster_view& v) {
+  std::vector<condition> found;
+  const auto differ = [&](const std::string& how) {
+    if (std::ranges::count(found, how, &condition::detail) == 0) found.push_back({condition_type::nodes_differ, {}, how});
+  };
+  evaluate_connections(v, found);
+  for (const auto& [name, link] : v.peer_connections)
+    if (link.up) std::ranges::for_each(link.differences, differ);
+  std::set<std::string> versions, zone_rules;
+  for (const auto& [name, report] : v.reports) {
+    const auto row = v.nodes.find(name);
+    if (row == v.nodes.end()) continue;
+    if (!v.placement.one_per_microservice && v.placement.admits(row->second)) versions.insert(report.version);
+    if (!report.time_zone_rules.empty()) zone_rules.insert(report.time_zone_rules);
+    if (is_member(v.who, row->second.replica) && behind(v, report) > behind_much)
+      found.push_back({condition_type::node_behind, name,
+                       name + " is " + std::to_string(behind(v, report)) + " entries behind" + in_shard(v) + ", and is catching up."});
+  }
+  if (versions.size() > 1) differ("The nodes run different versions: finish the upgrade.");
+  if (zone_rules.size() > 1)
+    differ("The nodes use different time zone rules, " + *zone_rules.begin() + " and " + *zone_rules.rbegin() +
+           ": install the same tzdata on all, and restart them.");
+  return found;
+}
+
+std::string describe_divergence(const cluster_view& v) { return "Nodes have different data" + in_shard(v) + ", and no majority agrees."; }
 
 std::vector<std::string> problems_of(const cluster_view& v) {
   std::vector<std::string> problems;
   evaluate_majority(v, problems);
-  if (v.has_diverged) problems.push_back("Nodes have different data" + in_shard(v) + ", and no majority agrees. Restore a backup.");
+  if (v.has_diverged) problems.push_back(describe_divergence(v) + " Restore a backup.");
   for (auto& problem : v.fitness.problems()) problems.push_back(std::move(problem));
-  evaluate_connections(v, problems);
-  for (const auto& [name, link] : v.peer_connections)
-    for (const auto& difference : link.differences)
-      if (link.up && std::ranges::count(problems, difference) == 0) problems.push_back(difference);
-  std::set<std::string> versions, zone_rules;
   for (const auto& [name, row] : v.nodes) {
     if (!is_reached(v, name)) problems.push_back(name + " cannot be reached from " + v.node + ".");
-    const auto r = v.reports.find(name);
-    if (r == v.reports.end()) continue;
-    if (!v.placement.one_per_microservice && v.placement.admits(row)) versions.insert(r->second.version);
-    if (!r->second.time_zone_rules.empty()) zone_rules.insert(r->second.time_zone_rules);
-    if (is_member(v.who, row.replica) && behind(v, r->second) > behind_much)
-      problems.push_back(name + " is " + std::to_string(behind(v, r->second)) + " entries behind" + in_shard(v) + ", and is catching up.");
-    if (r->second.disk_free_bytes < disk_free_few)
+    if (const auto r = v.reports.find(name); r != v.reports.end() && r->second.disk_free_bytes < disk_free_few)
       problems.push_back(name + " has " + std::to_string(r->second.disk_free_bytes >> 20U) + " MiB of disk left.");
   }
-  if (versions.size() > 1) problems.emplace_back("The nodes run different versions: finish the upgrade.");
-  if (zone_rules.size() > 1)
-    problems.push_back("The nodes use different time zone rules, " + *zone_rules.begin() + " and " + *zone_rules.rbegin() +
-                       ": install the same tzdata on all, and restart them.");
+  for (auto& found : evaluate_nodes(v)) problems.push_back(std::move(found.detail));
   if (const auto leader = leader_of(v); v.drained.contains(leader))
     problems.push_back(leader + " is drained, but still leads because no other node can.");
   return problems;
+}
+
+// Nodes know a microservice by the stored name of its first context.
+std::string microservice_named(const system_declaration& system, const std::string& stored_name) {
+  const auto first = std::ranges::find(system.contexts, stored_name, &context_declaration::stored_name);
+  return first == system.contexts.end() ? stored_name : first->name;
+}
+
+condition lack_of_leader(const cluster_view& v, const system_declaration& system, bool is_down) {
+  const auto& own = v.placement.microservice;
+  const auto is_missing = [&](const auto& n) { return v.placement.admits(n.second) && !is_reached(v, n.first); };
+  if (!own.empty() && (is_down || std::ranges::any_of(v.nodes, is_missing)))
+    return {condition_type::microservice_down, microservice_named(system, own)};
+  if (!own.empty()) return {condition_type::no_leader, microservice_named(system, own)};
+  if (v.placement.one_per_microservice)
+    return {condition_type::no_leader, name_of_shard(v), "Consumer groups and erasures wait.", {{condition_type::microservice_down}}};
+  return {condition_type::no_leader, "the cluster", v.shard ? "Requests for " + name_of_shard(v) + " fail." : "Requests fail."};
 }
 
 }  // namespace
@@ -200,6 +233,33 @@ json show(const cluster_view& v) {
           {"applied", v.applied},
           {"problems", problems_of(v)},
           {"nodes", nodes}};
+}
+
+// A stalled replica knows nothing of its shard. What concerns whole nodes is told by the first shard alone.
+std::vector<condition> conditions_of(const cluster_view& v, const system_declaration& system, bool is_down) {
+  auto found = evaluate_nodes(v);
+  if (is_down || (leader_of(v).empty() && !v.is_stale)) found.push_back(lack_of_leader(v, system, is_down));
+  if (v.has_diverged) found.push_back({condition_type::replicas_differ, {}, describe_divergence(v)});
+  for (const auto& [name, row] : v.nodes)
+    if (!v.is_stale && has_lost_its_vote(v, name))
+      found.push_back({condition_type::replica_lost, name, "It cannot vote" + in_shard(v) + "."});
+  if (v.shard.value_or(0) != 0) return found;
+  const auto is_running_gateway = [&](const auto& n) { return n.second.microservice.empty() && is_reached(v, n.first); };
+  for (const auto& [name, row] : v.nodes) {
+    if (is_reached(v, name)) continue;
+    auto& down = found.emplace_back(condition{condition_type::node_down, name});
+    if (!row.microservice.empty())
+      down.causes = {{condition_type::microservice_down, microservice_named(system, row.microservice)}};
+    else if (!system.microservices.empty() && std::ranges::none_of(v.nodes, is_running_gateway))
+      down.severity = condition_severity::critical;
+  }
+  if (const auto own = v.fitness.reports.find(v.node); own != v.fitness.reports.end())
+    for (const auto& f : own->second.findings)
+      found.push_back({condition_type::node_unfit,
+                       {},
+                       capitalized(f.reason),
+                       {{condition_type::journal_blocked}, {condition_type::disk_full}, {condition_type::data_damaged}}});
+  return found;
 }
 
 stop_verdict evaluate_stop(const cluster_view& v, const std::string& node) {

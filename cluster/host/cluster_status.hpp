@@ -13,6 +13,7 @@
 #include "cluster/host/host_messages.hpp"
 #include "cluster/host/membership.hpp"
 #include "cluster/transport/peer_transport.hpp"
+#include "core/queries/condition.hpp"
 
 namespace crema::cluster {
 
@@ -52,6 +53,8 @@ struct cluster_view {
 
 /// Pure. `problems`: sentences, the worst first.
 nlohmann::json show(const cluster_view& v);
+/// Pure. The same problems for the list of conditions, by their causes. `is_down`: as other_nodes has it.
+std::vector<condition> conditions_of(const cluster_view& v, const system_declaration& system, bool is_down);
 
 /// In the order of their severity: of several shards, the last counts.
 enum class stop_state : std::uint8_t {

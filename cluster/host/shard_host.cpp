@@ -127,7 +127,10 @@ instant shard_host::step_runner() {
   std::unique_lock lock(mutex_);
   const auto [lead, version, failure] = std::tuple(status_.lead, status_.leadership_version, actors_failure_);
   lock.unlock();
-  return runner_.step(*facade_.forwarder, lead, version, failure, env_.now());
+  const bool had_leader = facade_.requests->has_leader();
+  const auto next = runner_.step(*facade_.forwarder, lead, version, failure, env_.now());
+  if (had_leader != facade_.requests->has_leader()) readers_.subscribers.wake();
+  return next;
 }
 
 void shard_host::post(input::any what, bool is_urgent) {
@@ -147,9 +150,10 @@ void shard_host::publish(const shard_status& status) {
   const bool may_have_other_history = has_other_lead || status.revision != status_.revision || (has_advanced && !status.lead.is_here);
   status_.update(status);
   if (may_have_other_history) ++history_revision_;
-  is_down_ = status.is_down;
+  const bool was_down = is_down_.exchange(status.is_down);
   lock.unlock();
-  if (has_advanced) readers_.subscribers.wake(), passive_listeners_.wake();
+  if (has_advanced || was_down != status.is_down) readers_.subscribers.wake();
+  if (has_advanced) passive_listeners_.wake();
   if (has_other_lead) runner_loop_->wake();
 }
 
@@ -308,6 +312,8 @@ std::uint64_t shard_host::applied() const {
 }
 
 nlohmann::json shard_host::status() const { return show(view()); }
+
+std::vector<condition> shard_host::conditions(const system_declaration& system) const { return conditions_of(view(), system, is_down_); }
 
 std::vector<std::string> shard_host::nodes() const {
   std::vector<std::string> all;

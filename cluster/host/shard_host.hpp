@@ -115,6 +115,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::uint64_t history_revision() const noexcept override { return history_revision_; }
   std::uint64_t reported_next_sequence() const noexcept override { return readers_.reported_next_sequence; }
   nlohmann::json status() const override;
+  std::vector<condition> conditions(const system_declaration& system) const override;
   void change_node(const std::string& name, node_change what, membership::answer done) override {
     post(input::change{name, what, std::move(done)});
   }

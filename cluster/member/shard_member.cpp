@@ -175,7 +175,8 @@ shard_reader::parts shard_member::reader_dependencies_of() {
           .send = [this](const std::string& node, std::string message) { host_.send(node, reader_channel, std::move(message)); },
           .runtime = parts_.runtime,
           .directory = parts_.directory / "lent",
-          .time_limit = parts_.cluster.query_time_limit};
+          .time_limit = parts_.cluster.query_time_limit,
+          .is_down = [this] { return host_.is_down(); }};
 }
 
 node_faults::parts shard_member::fault_dependencies_of() {

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include <crema/text.hpp>
+#include "core/base/text/text.hpp"
 
 namespace crema {
 
@@ -131,6 +132,16 @@ std::string describe_shard(const system_declaration& system, shard_position shar
   if (!owner) return numbered;
   const auto named = "the microservice " + in_quotes(microservice_name(system, *owner));
   return shards_per_microservice(system, shard.shards) == 1 ? named : numbered + " of " + named;
+}
+
+std::string describe_unavailable(const system_declaration& system, shard_mask missing, shard_id total) {
+  auto names = (missing.count() == 1 ? "shard " : "shards ") + list_shards(missing);
+  if (!system.microservices.empty()) {
+    names.clear();
+    for (shard_id shard = 0; shard < total; ++shard)
+      if (missing[shard]) names.append(names.empty() ? "" : " and ").append(describe_shard(system, {shard, total}));
+  }
+  return capitalized(std::move(names)) + (missing.count() == 1 ? " is" : " are") + " unavailable.";
 }
 
 }  // namespace crema

@@ -48,5 +48,7 @@ inline bool fires_in(const system_declaration& system, const schedule_declaratio
 
 /// "shard 3", "the microservice 'drink'", "shard 3 of the microservice 'drink'" or "the coordination shard".
 std::string describe_shard(const system_declaration& system, shard_position shard);
+/// "Shards 0, 3 are unavailable.", or "The microservice 'drink' is unavailable."
+std::string describe_unavailable(const system_declaration& system, shard_mask missing, shard_id total);
 
 }  // namespace crema

@@ -23,9 +23,9 @@ class event_port {
   virtual event_page events(const event_query& query) const = 0;
   /// The offset after the last durable event.
   virtual std::uint64_t next_offset() const = 0;
-  /// Where a reader of new events begins: no later event that the query selects gets a lower offset.
-  virtual std::uint64_t stream_end(const event_query& /*of*/) const { return next_offset(); }
-  /// `wake` is called when more events were committed: on any thread, and it must not block.
+  /// Where a reader of new events begins: no later event that the query selects lies before it. Shards lag only if it may be partial.
+  virtual event_position stream_end(const event_query& /*of*/) const { return {next_offset()}; }
+  /// `wake` is called when more events were committed, and when a shard loses or gains its leader: on any thread, and it must not block.
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
 };
 

@@ -11,6 +11,8 @@
 
 namespace crema {
 
+struct health_report;
+
 struct backup_request {
   std::string directory;  ///< new or empty
 };
@@ -21,8 +23,8 @@ class node_operations {
 
   virtual bool ready() const noexcept = 0;
   virtual bool live() const noexcept = 0;
-  /// The components of the health report, by name.
-  virtual nlohmann::json health() const = 0;
+  /// Of this process, with what it knows of the other nodes.
+  virtual health_report health() const = 0;
   /// The cluster as this node knows it; null on a single node.
   virtual nlohmann::json cluster_status() const = 0;
   virtual nlohmann::json traces(std::string_view trace_id) const = 0;  ///< "" lists recent traces; null for an unknown id

@@ -78,6 +78,7 @@ class query_port {
     await_linearizable(std::move(go));
   }
   /// Likewise, for partial results. `go` receives the unavailable shards, or an error if there is nothing to read from.
+  /// A stream does not wait for a shard without a leader while it has another one.
   virtual void await_available_shards(const query_scope& /*reads*/, std::function<void(result<shard_mask>)> go) {
     await_linearizable([go = std::move(go)](std::optional<rejection> why) { why ? go(std::move(*why)) : go(shard_mask()); });
   }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include <crema/external/http_message.hpp>
 #include <crema/result.hpp>
+#include "core/ports/causal_tree_draft.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/settlement.hpp"
 
@@ -39,8 +41,8 @@ class shard_operations {
   virtual nlohmann::json inspect(std::string_view report) const = 0;
   /// Lists the active aggregates, the worst first. `done` is called once, on any thread.
   virtual void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) = 0;
-  /// Every conversation in which an aggregate of the context took part; null where it never recorded anything. May take seconds.
-  virtual nlohmann::json causal_tree(std::uint16_t context, std::uint64_t id) const = 0;
+  /// Every conversation in which an aggregate of the context took part. May take seconds.
+  virtual std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t context, std::uint64_t id) const = 0;
   /// List the pending steps and the unconsumed durable messages, each with its reason and age. At most 100 entries:
   /// problems first, then the oldest. With a filter, the lists of backlogs may take seconds.
   virtual nlohmann::json holds(std::optional<std::uint16_t> context) const = 0;

@@ -85,4 +85,30 @@ std::string list_shards(shard_mask shards) {
   return text;
 }
 
+std::uint64_t event_position::from_in(std::size_t shard) const {
+  const auto found = lagging.find(shard);
+  return found != lagging.end() ? found->second : from;
+}
+
+void event_position::advance(std::uint64_t to, shard_mask missing) {
+  for (std::size_t shard = 0; missing.any() && shard < missing.size(); ++shard)
+    if (missing[shard]) lagging.try_emplace(shard, from);
+  for (auto& [shard, own] : lagging)
+    if (!missing[shard]) own = std::max(own, to);
+  from = std::max(from, to);
+  std::erase_if(lagging, [this](const auto& shard) { return shard.second >= from; });
+}
+
+void event_query::begin_at(event_position start) {
+  from = start.from;
+  lagging = std::move(start.lagging);
+}
+
+void event_query::continue_after(const event_page& read) {
+  auto next = position();
+  next.advance(read.next, read.missing);
+  begin_at(std::move(next));
+  trail = read.trail;
+}
+
 }  // namespace crema

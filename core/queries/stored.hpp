@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -114,22 +115,43 @@ class event_cursor {
   virtual ~event_cursor() = default;
 };
 
+/// Where a reader of events continues. One offset is enough, unless the reader has gone on without a shard (docs/adr/0153).
+struct event_position {
+  std::uint64_t from = 0;                          ///< the first offset wanted
+  std::map<std::size_t, std::uint64_t> lagging{};  ///< by shard: a lower first offset
+
+  std::uint64_t from_in(std::size_t shard) const;
+  /// All events before `to` were read, except those of the `missing` shards.
+  void advance(std::uint64_t to, shard_mask missing);
+  friend bool operator==(const event_position&, const event_position&) = default;
+};
+
+struct event_page;
+
 struct event_query {
   std::uint64_t from = 0;            ///< first offset wanted
   std::uint32_t limit = 100;         ///< maximum events returned
   std::uint32_t scan_limit = 10000;  ///< maximum events scanned
-  std::string type;                  ///< "" any
-  std::optional<std::uint16_t> context;
-  std::optional<std::uint64_t> id;
-  std::shared_ptr<event_cursor> trail;  ///< from the previous page, to avoid rescanning
+  std::string type{};                ///< "" any
+  std::optional<std::uint16_t> context{};
+  std::optional<std::uint64_t> id{};
+  std::shared_ptr<event_cursor> trail{};  ///< from the previous page, to avoid rescanning
+  bool may_be_partial = false;            ///< go on without the shards that have no leader
+  decltype(event_position::lagging) lagging{};
+
+  event_position position() const { return {from, lagging}; }
+  void begin_at(event_position start);
+  /// Makes this the query of the page that follows `read`.
+  void continue_after(const event_page& read);
 };
 
 struct event_page {
-  std::vector<stored_event> events;
-  std::uint64_t next = 0;               ///< the offset at which to continue
-  bool at_end = false;                  ///< nothing durable is left beyond `next`
-  bool waits = false;                   ///< more events are durable but wait for other shards; subscribers are woken then
-  std::shared_ptr<event_cursor> trail;  ///< for the query of the next page; there may be none
+  std::vector<stored_event> events{};
+  std::uint64_t next = 0;                 ///< the offset at which to continue
+  bool at_end = false;                    ///< nothing durable is left beyond `next`
+  bool waits = false;                     ///< more events are durable but wait for other shards; subscribers are woken then
+  std::shared_ptr<event_cursor> trail{};  ///< for the query of the next page; there may be none
+  shard_mask missing{};                   ///< were left out of a partial page: the other members say nothing about them
 };
 
 struct finder_declaration;

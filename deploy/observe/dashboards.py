@@ -10,6 +10,7 @@ import re
 
 HERE = pathlib.Path(__file__).resolve().parent
 METRICS = HERE.parents[1] / "docs" / "metrics.md"
+CONDITIONS = "crema_condition_since_timestamp_seconds"
 
 
 def rate(metric, *by):
@@ -24,6 +25,10 @@ def gauge(metric, *by):
     return f"sum by ({', '.join(by)}) ({metric})"
 
 
+def conditions(severity):
+    return f'count(count by (job, system, type, subject) ({CONDITIONS}{{severity="{severity}"}})) or vector(0)'
+
+
 def quantiles(histogram):
     return {f"p{q}": f"histogram_quantile(0.{q}, {rate(histogram + '_bucket', 'le')})" for q in (50, 99)}
 
@@ -36,25 +41,16 @@ STATUS = "Requests by status", "reqps", {"{{status}}": rate("crema_http_requests
 ANSWER_TIME = "Response time", "s", quantiles("crema_http_request_seconds")
 COMMIT_TIME = "Commit duration", "s", quantiles("crema_journal_commit_seconds")
 SYNC_P99 = f"histogram_quantile(0.99, {rate('crema_disk_sync_seconds_bucket', 'le', 'instance')})"
-HUNG = "(crema_disk_syncs_in_flight > 0 and increase(crema_disk_sync_seconds_count[$__rate_interval]) == 0)"
 OUTBOX = "Waiting durable messages", "short", {CONTEXT: gauge("crema_outbox_depth", *BY_CONTEXT)}
 
 # For each dashboard: its title, its counts that must be 0, and its panels: title, unit, {legend: expression}, and the names of states.
 DASHBOARDS = {
     "overview": ("Crema", {
         "Nodes down": "count(up) - sum(up)",
-        "Books broken": "sum(crema_books_broken)",
-        "Overlap violations": "sum(increase(crema_overlap_violations_total[$__range]))",
-        "Damaged values": "sum(crema_damaged_values)",
-        "Circuits open": "sum(crema_bulkhead_state > bool 0)",
-        "New dead letters": "sum(increase(crema_dead_letters_total[$__range]))",
-        "Unfit nodes": "sum(max by (job, instance) (crema_cluster_unfit)) or vector(0)",
-        "Slow or hung disks": f"count({SYNC_P99} > 0.1 or on (instance) {HUNG}) or vector(0)",
-        "Expiring certificates": "sum(crema_certificate_expiry_timestamp_seconds - time() < bool 21 * 86400) or vector(0)",
-        "Duplicate names": "max(crema_cluster_duplicate_names) or vector(0)",
-        "Nearly full disks": "count(count by (instance) (crema_disk_free_bytes < 2^30 or crema_disk_data_file_bytes / crema_disk_data_file_limit_bytes > 0.8)) or vector(0)",
-        "Overdue duties, or no backup": "count(crema_duty_deadline_seconds < 0 or crema_backup_enabled == 0) or vector(0)",
+        "Critical conditions": conditions("critical"),
+        "Warnings": conditions("warning"),
     }, [
+        ("Conditions, by the nodes that report them", "short", {"{{summary}}": f"count by (summary) ({CONDITIONS})"}),
         STATUS,
         ANSWER_TIME,
         OUTBOX,

@@ -7,6 +7,9 @@ scrape_configs:
   - job_name: crema
     metrics_path: /actuator/prometheus
     dns_sd_configs:
-      - {names: [crema, traced, n1, n2, n3], type: A, port: 8080, refresh_interval: 5s}
+      - names: [crema, traced, n1, n2, n3, gateway, order, payment, sale, drink, customercenter]
+        type: A
+        port: 8080
+        refresh_interval: 5s
     relabel_configs:
       - {source_labels: [__meta_dns_name], target_label: instance}

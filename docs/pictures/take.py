@@ -18,6 +18,7 @@ import staff  # noqa: E402
 from cafe import won  # noqa: E402
 from chromium import PHONE, chromium  # noqa: E402
 from crema import SETTABLE_CLOCK, Node, id_of, nothing_under_way, place, set_clock, set_status, wait_until  # noqa: E402
+from microservices import Microservices  # noqa: E402
 
 SIZE = {"width": 1100, "height": 800}
 PRODUCTS = ["coffee", "latte", "mocha", "coffee", "green tea", "latte", "coffee"]
@@ -140,11 +141,28 @@ def new_node(system, settings):
             node.kill9()
 
 
+@contextlib.contextmanager
+def without_a_barista():
+    with tempfile.TemporaryDirectory() as directory:
+        system = Microservices(directory, settings={"cluster.startCommand": "./run.sh --services --only {node}"}).start()
+        try:
+            system.nodes["drink"].kill9()
+            wait_until(system.down, 30, "drink is missed")
+            for product in PRODUCTS:
+                place(system.gateway, product=product)
+            yield system
+        finally:
+            system.end()
+
+
 def main():
     with chromium() as browser:
         with new_node("cafeteria", {"faults.enabled": "true"}) as node:  # as run.sh starts it
             order_some(node)
             take(browser, node, PICTURES, ("light", "dark"))
+        with without_a_barista() as system:
+            overview = ("console", lambda page: page.get_by_text(f"{len(PRODUCTS)} waiting").wait_for())
+            take(browser, system.gateway, {"overview": overview}, ("light", "dark"), size={**SIZE, "width": 1280})
         with new_node("cafe", {**SETTABLE_CLOCK, "http.budget.enabled": "false"}) as node:  # one guest places all orders
             order = f"order?number={open_a_cafe(node, browser.new_page())}#{GUEST_KEY}"
             guest = {"shop": ("shop", choose_an_iced_latte), "order": (order, lambda page: page.locator(".is-ready").wait_for())}

@@ -1,8 +1,7 @@
 #include "http/access/budget_report.hpp"
 
-#include <nlohmann/json.hpp>
-
 #include "core/base/telemetry/log.hpp"
+#include "core/queries/health_report.hpp"
 
 namespace crema::http {
 
@@ -44,13 +43,15 @@ void budget_report::note_untrusted_proxy(std::string_view address, std::int64_t 
                    {{"address", std::string(address)}});
 }
 
-nlohmann::json budget_report::health(std::int64_t now_ms) const {
-  nlohmann::json component;
+void budget_report::add_health(health_report& to, std::int64_t now_ms) const {
   const std::lock_guard lock(mutex_);
-  for (std::size_t i = 0; i < names.size(); ++i)
-    if (now_ms < entries_[i].shown_until_ms) component["details"][names[i]] = entries_[i].address;
-  if (!component.is_null()) component["status"] = "DEGRADED";
-  return component;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (now_ms >= entries_[i].shown_until_ms) continue;
+    to.details["budgets"]["details"][names[i]] = entries_[i].address;
+    const bool is_proxy = i + 1 == names.size();
+    to.conditions.push_back({is_proxy ? condition_type::untrusted_proxy : condition_type::budget_exceeded, is_proxy ? "" : names[i],
+                             "Its address is " + entries_[i].address + "."});
+  }
 }
 
 }  // namespace crema::http

@@ -3,12 +3,15 @@
 #include <array>
 #include <cstdint>
 #include <mutex>
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 
 #include "core/base/telemetry/metrics.hpp"
 #include "http/access/fair_shares.hpp"
+
+namespace crema {
+struct health_report;
+}
 
 namespace crema::http {
 
@@ -23,8 +26,8 @@ class budget_report {
   void note(budget exceeded, std::string_view address, std::int64_t now_ms);
   /// A peer that looks like a proxy has forwarded a request, and is not trusted.
   void note_untrusted_proxy(std::string_view address, std::int64_t now_ms);
-  /// The health component, with the last address that exceeded each budget. Null if none was exceeded recently.
-  nlohmann::json health(std::int64_t now_ms) const;
+  /// Adds the budgets that were exceeded recently, each with the last address that did.
+  void add_health(health_report& to, std::int64_t now_ms) const;
 
  private:
   struct entry {

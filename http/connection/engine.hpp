@@ -36,6 +36,7 @@
 #include "http/handlers/router.hpp"
 #include "http/identity/audit_log.hpp"
 #include "http/message/forwarded.hpp"
+#include "http/message/machine_time.hpp"
 #include "http/settings.hpp"
 
 namespace crema::http {
@@ -53,7 +54,6 @@ class session;
 /// Splits a listen address. Removes the brackets of "[::1]:8080", and replaces localhost by its address.
 std::pair<std::string, std::uint16_t> host_and_port(const std::string& listen);
 /// The current time, for response timestamps.
-inline timestamp wall_clock() noexcept { return {std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1)}; }
 
 /// Adds one to a bounded count. False: it is at its limit.
 inline bool try_enter(std::atomic<std::size_t>& count, std::size_t limit) noexcept {
@@ -149,7 +149,7 @@ class engine : public std::enable_shared_from_this<engine> {
   std::optional<listener> acceptor_;
   std::optional<timer> accept_pause_, drain_timer_, revocations_timer_;
   std::atomic<bool> draining_ = false;
-  bool stopped_ = false;   // by stop(), on its caller's thread
+  bool stopped_ = false;   // set by stop()
   bool stopping_ = false;  // on the first loop
   std::atomic<std::uint64_t> seed_;
   std::atomic<std::size_t> refusing_{0};
@@ -164,7 +164,7 @@ class engine : public std::enable_shared_from_this<engine> {
   mutable std::mutex tls_mutex_;
   std::shared_ptr<net::ssl::context> tls_;
 
-  std::mutex mutex_;  // sessions_, drained_
+  std::mutex mutex_;  // sessions_, drained_, stopped_
   std::unordered_map<session*, std::weak_ptr<session>> sessions_;
   std::function<void()> drained_;
 };

@@ -5,10 +5,9 @@
 #include <cstdint>
 
 #include "http/access/fair_shares.hpp"
+#include "http/message/machine_time.hpp"
 
 namespace crema::http {
-
-inline std::int64_t steady_ms() noexcept { return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1); }
 
 /// The memory of an idle connection.
 constexpr std::size_t connection_bytes(bool is_encrypted) noexcept { return std::size_t{is_encrypted ? 80U : 16U} << 10U; }

@@ -371,21 +371,26 @@ void session::await_linearizable() {
   const auto reads = at_->reads_of(request_);
   if (at_->fallback_for(request_) != site::fallback::refusal)
     return at_->facade.await_available_shards(reads, back_on_loop([this](const result<shard_mask>& missing) {
-                                                if (!missing) return answer_waiting(render(missing.why(), request_));
+                                                if (!missing) return refuse_read(missing.why());
                                                 request_.missing_shards = *missing;
                                                 route_reader();
                                               }));
   const auto named = at_->item_in(request_);
   if (named && named->is_all && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
     auto take_row = back_on_loop([this](result<std::optional<stored_row>> row) {
-      if (!row) return answer_waiting(render(row.why(), request_));
+      if (!row) return refuse_read(row.why());
       request_.fetched.emplace(std::move(*row));
       execute_action(find_route());
     });
     return at_->facade.fetch(named->of, named->id, std::move(take_row));
   }
   at_->facade.await_linearizable_of(
-      reads, back_on_loop([this](const std::optional<rejection>& why) { why ? answer_waiting(render(*why, request_)) : route_reader(); }));
+      reads, back_on_loop([this](const std::optional<rejection>& why) { why ? refuse_read(*why) : route_reader(); }));
+}
+
+void session::refuse_read(const rejection& why) {
+  request_.missing_shards = at_->unavailable_for(at_->reads_of(request_));
+  answer_waiting(render(why, request_));
 }
 
 // Of a request whose handler may read rows.
@@ -595,9 +600,10 @@ void session::append_head(const response& r, framing f) {
   if (!r.encoding.empty()) lines.append("Content-Encoding: ").append(r.encoding).append("\r\n");
   lines.append("traceparent: ").append(traceparent_text(request_.trace).whole()).append("\r\n");
   if (local_read_lag_ms_) lines.append("Crema-Read: local; lagMs=").append_number(*local_read_lag_ms_).append("\r\n");
-  const bool is_partial = (r.status == 200 || r.status == 404) && request_.missing_shards.any();
+  const bool is_partial = (r.status == 200 || r.status == 404 || r.status == 503) && request_.missing_shards.any();
   if (is_partial) {
-    lines.append(std::string_view(at_->fallback_for(request_) == site::fallback::copy ? "Crema-Stale-Shards: " : "Crema-Missing-Shards: "));
+    const bool is_from_copy = r.status != 503 && at_->fallback_for(request_) == site::fallback::copy;
+    lines.append(std::string_view(is_from_copy ? "Crema-Stale-Shards: " : "Crema-Missing-Shards: "));
     lines.append(list_shards(request_.missing_shards)).append("\r\n");
   }
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");

@@ -75,6 +75,7 @@ class session : public std::enable_shared_from_this<session> {
   void dispatch();
   bool reads_rows() const;
   void await_linearizable();
+  void refuse_read(const rejection& why);
   void route_reader();
   action find_route() const;
   response failed(const std::exception& why) const;
@@ -198,6 +199,7 @@ class session : public std::enable_shared_from_this<session> {
   std::optional<stream_update> read_update(const event_query& query, const decltype(stream_plan::read_row)& read_row,
                                            const std::optional<stored_session>& stored, shard_mask missing) const;
   void stream_page(std::optional<stream_update> next_update);
+  void append_partial_page(const event_page& page);
   void send_heartbeat();
   void confirm_state();
   std::function<void()> waker();
@@ -259,8 +261,11 @@ class session : public std::enable_shared_from_this<session> {
 
   struct stream_state {
     stream_plan plan;
-    std::optional<stored_session> stored;    // of the reader
-    std::string row;                         // as it was last sent
+    std::optional<stored_session> stored;  // of the reader
+    std::string row;                       // as it was last sent
+    // Of a partial stream. Only events move it: the query may pass the journals' ends, and another node would refuse such a position.
+    event_position after_last_event;
+    std::optional<shard_mask> missing;       // as the reader was last told; nothing: it must be told
     std::shared_ptr<chunk_producer> pieces;  // set: these are sent, and no events
     std::unique_ptr<subscription> wakes;
     std::shared_ptr<std::atomic<bool>> woken = std::make_shared<std::atomic<bool>>(false);

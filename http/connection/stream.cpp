@@ -54,9 +54,11 @@ bool session::begin_stream(const response& head, bool ends_connection) {
 void session::start_stream(stream_plan plan) {
   response head{200, plan.sse ? content::sse : content::ndjson, {}, std::string(stream_lines)};
   head.header("Crema-History", std::string(at_->facade.history()));
-  if (plan.sends_start_position) head.header("Crema-From", place_of(at_->facade, plan.query.from));
+  if (plan.sends_start_position) head.header("Crema-From", place_of(at_->facade, plan.query.position()));
   if (!begin_stream(head, plan.follow)) return;
   stream_->plan = std::move(plan);
+  stream_->after_last_event = stream_->plan.query.position();
+  if (request_.missing_shards.none()) stream_->missing = shard_mask();
   if (request_.session_principal) stream_->stored = at_->stored_session_in(request_);
   // Before the first read: what is committed in between must wake us.
   if (!payer_ && (stream_->plan.follow || !at_->facade.shards().empty())) stream_->wakes = at_->facade.subscribe(waker());
@@ -64,7 +66,7 @@ void session::start_stream(stream_plan plan) {
   body_ = stream_->plan.sse ? "retry: 1000\n\n" : "";
   // No event: a browser only keeps the id, and sends it when it comes back.
   if (stream_->plan.sse && stream_->plan.sends_start_position)
-    body_.append("id: ").append(place_of(at_->facade, stream_->plan.query.from - 1)).append("\n\n");
+    body_.append("id: ").append(event_id_before(at_->facade, stream_->after_last_event)).append("\n\n");
   if (!stream_->plan.lost.empty()) {
     append_feed_reset(body_, at_->facade, stream_->plan.lost);
     return write_chunk(true);
@@ -175,14 +177,27 @@ void session::stream_page(std::optional<stream_update> next_update) {
   if (next_update->ends) return stream_->plan.follow ? write_chunk(true) : hard_close();
   if (next_update->row != stream_->row) body_ += stream_->row = std::move(next_update->row);
   auto* const found = &next_update->page;
-  for (const auto& e : found->events) append_feed_entry(body_, at_->facade, e, stream_->plan.sse, stream_->plan.shows_principals);
-  stream_->plan.query.from = found->next;
-  stream_->plan.query.trail = std::move(found->trail);
+  auto& plan = stream_->plan;
+  if (plan.query.may_be_partial)
+    append_partial_page(*found);
+  else
+    for (const auto& e : found->events) append_feed_entry(body_, at_->facade, e, plan.sse, plan.shows_principals);
+  plan.query.continue_after(*found);
   stream_->behind = !found->at_end;
   if (found->at_end && !found->waits && !stream_->plan.follow) return write_chunk(true);
   if (!body_.empty() || !stream_->head_sent) return write_chunk(false);
   if (found->at_end) return stream_->confirmed || steady::now() >= stream_->heartbeat_at ? send_heartbeat() : stream_wait();
   net::post(socket_.get_executor(), [self = shared_from_this()] { self->stream_step(); });  // nothing matched yet: others first
+}
+
+void session::append_partial_page(const event_page& page) {
+  const auto& plan = stream_->plan;
+  if (std::exchange(stream_->missing, page.missing) != page.missing)
+    append_missing_shards(body_, at_->facade.system(), static_cast<shard_id>(at_->facade.shards().size()), page.missing, plan.sse);
+  for (const auto& e : page.events) {
+    stream_->after_last_event.advance(e.offset + 1, page.missing);
+    append_partial_entry(body_, at_->facade, e, stream_->after_last_event, plan.sse, plan.shows_principals);
+  }
 }
 
 // A heartbeat tells the reader that this node is current. In a cluster, that needs the same proof as a linearizable read. A node that
@@ -208,10 +223,21 @@ void session::confirm_state() {
   };
   // A session may live in another shard, or be read from a copy.
   const auto of_session = stream_->stored ? std::optional(at_->reads_of(*stream_->stored)) : std::nullopt;
-  at_->facade.await_linearizable_of(reads_of(stream_->plan), [&facade = at_->facade, of_session, go](const std::optional<rejection>& why) {
+  auto confirm_session = [&facade = at_->facade, of_session, go](const std::optional<rejection>& why) {
     if (why || !of_session) return go(why);
     facade.await_available_shards(*of_session,
                                   [go](const result<shard_mask>& missing) { go(missing ? std::nullopt : std::optional(missing.why())); });
+  };
+  auto reads = reads_of(stream_->plan);
+  if (!stream_->plan.query.may_be_partial) {
+    at_->facade.await_linearizable_of(reads, std::move(confirm_session));
+    return stream_wait();
+  }
+  reads.is_stream = true;
+  at_->facade.await_available_shards(reads, [told = stream_->missing.value_or(0), confirm_session](const result<shard_mask>& missing) {
+    if (!missing) return confirm_session(missing.why());
+    if ((*missing & ~told).any()) return confirm_session(rejection::stopped("A shard that the reader expects does not answer."));
+    confirm_session(std::nullopt);
   });
   stream_wait();
 }

@@ -4,11 +4,13 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
 #include "core/feed/batches.hpp"
 #include "core/feed/event_feed.hpp"
 #include "core/messages/forgotten.hpp"
 #include "http/access/scope.hpp"
+#include "http/handlers/gathered_spans.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
 #include "http/message/representation.hpp"
@@ -21,42 +23,23 @@ namespace {
 
 using nlohmann::json;
 
-struct place {
-  std::string_view history;  // empty: whichever is served
-  std::uint64_t offset = 0;
-};
-
-// "17", or "0123456789abcdef-17".
-std::optional<place> parse_place(std::string_view text) {
-  place p;
-  if (const auto dash = text.find('-'); dash != std::string_view::npos) {
-    p.history = text.substr(0, dash);
-    if (p.history.size() != 16 || p.history.find_first_not_of("0123456789abcdef") != std::string_view::npos) return std::nullopt;
-    text.remove_prefix(dash + 1);
-  }
-  const auto offset = parse_number(text);
-  if (!offset) return std::nullopt;
-  p.offset = *offset;
-  return p;
-}
-
 constexpr std::string_view place_expected = "an offset is expected, optionally prefixed with its history id and a hyphen.";
 
 // Validates a subscriber's resume position: every event that it has seen must still exist.
 std::optional<problem> check_place(const system_facade& facade, const request& r, const place& from, std::uint64_t first_wanted) {
-  const auto present = std::string(facade.history());
+  const auto present = std::string(facade.history()), offset = std::to_string(from.position.from);
   if (!present.empty() && !from.history.empty() && from.history != present)
     return problem{problem_code::place_lost, "The offset belongs to history " + std::string(from.history) +
                                                  ", but the current history is " + present +
                                                  ": the data was restored, recovered or replaced. Read again from the start."};
   const auto next = facade.next_offset();
-  if (first_wanted <= next && !present.empty()) return std::nullopt;
-  if (present.empty() || (facade.may_lag() && r.crema_read == "local"))
-    return to_problem(rejection::stopped("This node does not have the offset " + std::to_string(from.offset) +
-                                         " yet; try again, or without Crema-Read: local."));
-  return problem{problem_code::place_lost, "The offset " + std::to_string(from.offset) + " is beyond the end of history " + present +
-                                               ", whose next offset is " + std::to_string(next) +
-                                               ": it belongs to another history. Read again from the start."};
+  const bool is_end_unknown = r.missing_shards.any();  // the reader may have seen more of a missing shard than this node has
+  if (!present.empty() && (first_wanted <= next || (is_end_unknown && !from.history.empty()))) return std::nullopt;
+  if (present.empty() || is_end_unknown || (facade.may_lag() && r.crema_read == "local"))
+    return to_problem(
+        rejection::stopped("This node does not have the offset " + offset + " yet; try again, or without Crema-Read: local."));
+  return problem{problem_code::place_lost, "The offset " + offset + " is beyond the end of history " + present + ", whose next offset is " +
+                                               std::to_string(next) + ": it belongs to another history. Read again from the start."};
 }
 
 // A request between nodes has no sender. The node that admitted it adds the parameter `principals`, and never passes on a client's.
@@ -102,6 +85,19 @@ json visible_steps(json& steps, const std::string& to_hide, std::set<std::string
   return visible;
 }
 
+make_response show_tree(const causal_tree_draft& draft, const std::string& to_hide, bool with_principals) try {
+  auto tree = draft.write();
+  if (tree.is_null()) return [](const request& r) { return render(no_such_resource(), r); };
+  if (!with_principals) remove_principals(tree);
+  std::set<std::string> hidden;
+  tree["steps"] = visible_steps(tree["steps"], to_hide, hidden);
+  if (!hidden.empty()) tree["hiddenContexts"] = hidden;
+  return [made = json_document(tree)](const request&) { return made; };
+} catch (const std::exception& e) {
+  telemetry::log(telemetry::level::error, "a causal tree cannot be written", {{"what", e.what()}});
+  return [](const request& r) { return render(problem{problem_code::internal, {}}, r); };
+}
+
 std::optional<problem> read_stream_form(const request& r, const uri& target, stream_plan& plan) {
   plan.sse = prefers_event_stream(r.accept);
   plan.follow = plan.sse;
@@ -115,22 +111,25 @@ std::optional<problem> read_stream_form(const request& r, const uri& target, str
 // from, follow and Last-Event-ID, which goes before `from`: it is what a reconnecting browser adds to the first URL.
 std::optional<problem> read_position(const system_facade& facade, const request& r, const uri& target, stream_plan& plan) {
   if (auto p = read_stream_form(r, target, plan)) return p;
+  plan.query.may_be_partial = prefers_partial(r.prefer);
   std::optional<problem> refused;
   if (const auto* text = target.parameter("from"); text != nullptr && *text == "end") {
-    plan.query.from = facade.stream_end(plan.query);
+    plan.query.begin_at(facade.stream_end(plan.query));
     plan.sends_start_position = r.last_event_id.empty();
   } else if (text != nullptr) {
-    const auto from = parse_place(*text);
+    const auto from = parse_place(*text, facade.shards().size());
     if (!from) return bad_parameter("from", "end, or " + std::string(place_expected));
-    plan.query.from = from->offset;
-    refused = check_place(facade, r, *from, from->offset);
+    plan.query.begin_at(from->position);
+    refused = check_place(facade, r, *from, plan.query.from);
   }
   if (!r.last_event_id.empty()) {
-    const auto last = parse_place(r.last_event_id);
-    if (!last || last->offset == std::numeric_limits<std::uint64_t>::max()) return bad_parameter("Last-Event-ID", place_expected);
-    plan.query.from = last->offset + 1;
-    refused = check_place(facade, r, *last, last->offset + 1);
+    const auto last = parse_place(r.last_event_id, facade.shards().size());
+    if (!last || last->position.from == std::numeric_limits<std::uint64_t>::max()) return bad_parameter("Last-Event-ID", place_expected);
+    plan.query.begin_at({last->position.from + 1, last->position.lagging});
+    refused = check_place(facade, r, *last, plan.query.from);
   }
+  if (!plan.query.lagging.empty() && !plan.query.may_be_partial)
+    return bad_parameter(r.last_event_id.empty() ? "from" : "Last-Event-ID", "this position is of a partial stream; add Prefer: partial.");
   if (!refused || !plan.sse || refused->code != problem_code::place_lost) return refused;
   plan.lost = refused->detail;
   return std::nullopt;
@@ -338,10 +337,7 @@ action handle_aggregate_events(const site& s, const call_ptr& c, const resource_
   if (auto p = read_position(s.facade, c->r, c->target, plan)) return render(*p, c->r);
   // An archived aggregate still has its events. Only one that never recorded anything is 404.
   if (!s.facade.get(entry.ref, id)) {
-    auto first = plan.query;
-    first.from = 0;
-    first.scan_limit = 1;
-    const auto found = s.facade.events(first);
+    const auto found = s.facade.events({.scan_limit = 1, .context = entry.ref.index, .id = id});
     if (found.events.empty() && found.at_end) return render(no_such_resource(), c->r);
   }
   return plan;
@@ -362,15 +358,12 @@ action handle_causal_tree(const site& s, const call_ptr& c, const resource_entry
     passed_on.target = std::string(c->r.path()) + "?hidden=" + to_hide + (shows_principals(*c) ? "&principals=true" : "");
     return ask_leader(facade, passed_on, s.base(c->r));
   }
-  return background_plan{[&facade, c, &entry, id, to_hide] {
-    auto tree = facade.causal_tree(entry.ref.index, id);
-    if (tree.is_null()) return render(no_such_resource(), c->r);
-    if (!shows_principals(*c)) remove_principals(tree);
-    std::set<std::string> hidden;
-    tree["steps"] = visible_steps(tree["steps"], to_hide, hidden);
-    if (!hidden.empty()) tree["hiddenContexts"] = hidden;
-    return json_document(tree);
-  }};
+  auto start = [&s, &facade, &entry, id, to_hide, with_principals = shows_principals(*c)](const std::function<void(make_response)>& done) {
+    const std::shared_ptr<causal_tree_draft> tree = facade.causal_tree(entry.ref.index, id);
+    const auto respond = [tree, to_hide, with_principals, done] { done(show_tree(*tree, to_hide, with_principals)); };
+    facade.others() != nullptr ? gather_spans(*facade.others(), tree, s.run_slowly, respond) : respond();
+  };
+  return operation_plan{.start = std::move(start), .starts_slowly = true};
 }
 
 action acknowledge_batch(const site& s, const call_ptr& c) {

@@ -55,8 +55,6 @@ std::optional<problem> admit_request(const site& s, call& c, path_trait traits);
 principal principal_of(const call& c);
 /// The reason to deny operator access, or nullopt to allow it.
 std::optional<problem> authorize_operator(const site& s, const request& r);
-/// The worst status of the system's health components.
-std::string health_status(const site& s, const request& r);
 /// The row, if it exists and the sender may see it.
 std::optional<stored_row> visible_row(const site& s, const call& c, const resource_entry& entry, std::uint64_t id);
 bool is_visible_to(const site& s, const call& c, const resource_entry& entry, const stored_row& row);
@@ -78,6 +76,15 @@ void fill_hidden(value& command, std::string_view name, const scalar& with);
 std::vector<fixed_path> fixed_paths(const server_settings& settings);
 /// `slug`: of one kind; nullptr: all of them.
 response describe_problems(const request& r, const std::string* slug);
+
+// health.cpp
+action handle_health(const site& s, const call_ptr& c);
+action handle_conditions(const site& s, const call_ptr& c);
+action handle_time_series(const site& s, const call_ptr& c);
+/// The worst status of the process's health components.
+std::string health_status(const site& s, const request& r);
+/// Brings the metric of conditions up to date.
+void publish_conditions(const site& s, timestamp now, std::int64_t ticks_ms);
 
 // backlogs.cpp
 /// Adds the parameter's condition to `f`. Returns what is wrong with it, or nothing.

@@ -11,6 +11,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/entry_id.hpp"
+#include "http/handlers/gathered_spans.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/merged_reports.hpp"
 #include "http/handlers/partial_change.hpp"
@@ -277,6 +278,7 @@ operation_plan ask_all_for_spans(system_facade& facade, const request& r, std::s
 void handle_node(const site& s, const node_request& asked, const std::function<void(node_response)>& done) {
   const auto now_s = std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1);
   if (auto answer = answer_revoked_tokens(asked, s.auth.tokens().get(), now_s)) return done(std::move(*answer));
+  if (auto answer = answer_span_query(asked, s.traces)) return done(std::move(*answer));
   const auto r = std::make_shared<request>();
   r->verb = method_named(asked.method);
   r->target = asked.target;

@@ -1,6 +1,7 @@
 #include "http/handlers/pages.hpp"
 
 #include "core/base/text/program_name.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/values/currency_codes.hpp"
 #include "http/message/problem.hpp"
 #include "http/message/representation.hpp"
@@ -72,12 +73,24 @@ std::string with_value(std::string page, std::string_view named, std::string_vie
   return page;
 }
 
+// ",order,payment": pages name the microservices of missing shards. A shard that belongs to none has an empty name.
+std::string microservices_by_shard(const system_declaration& system, shard_id shards) {
+  std::string names;
+  for (shard_id shard = 0; shard < shards; ++shard) {
+    if (shard > 0) names += ',';
+    if (const auto owner = microservice_of(system, {shard, shards})) names += microservice_name(system, *owner);
+  }
+  return names;
+}
+
 }  // namespace
 
-pages::pages(const server_settings& settings, std::string_view system) : compresses_(settings.compress_bytes_min > 0) {
+pages::pages(const server_settings& settings, const system_declaration& system, shard_id shards)
+    : compresses_(settings.compress_bytes_min > 0) {
   for (const auto& f : settings.pages) {
     if (f.name == index_name) {
-      index_ = with_value(std::string(f.plain), "data-system=\"", system);
+      index_ = with_value(std::string(f.plain), "data-system=\"", system.name);
+      index_ = with_value(index_, "data-microservices=\"", microservices_by_shard(system, shards));
       index_ = with_value(index_, "data-program=\"", program_name());
       index_ = with_value(index_, "data-time-zone=\"", settings.time_zone);
       index_ = with_value(index_, "data-modules=\"", settings.module_names);

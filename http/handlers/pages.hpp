@@ -10,6 +10,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include <crema/declaration.hpp>
 #include "http/message/message.hpp"
 #include "http/settings.hpp"
 
@@ -17,7 +18,7 @@ namespace crema::http {
 
 class pages {
  public:
-  pages(const server_settings& settings, std::string_view system);
+  pages(const server_settings& settings, const system_declaration& system, shard_id shards);
 
   /// `below`: the path segments after /ui/. `prefix`: the path before it.
   response answer(const request& r, std::span<const std::string> below, const std::string& prefix) const;

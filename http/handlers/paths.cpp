@@ -2,18 +2,13 @@
 // system (links, schemas, OpenAPI, problems), and the operator endpoints (/actuator).
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <mutex>
 #include <nlohmann/json.hpp>
 
 #include <crema/declaration.hpp>
-#include "core/base/process/watchdog.hpp"
-#include "core/base/tls/certificate_expiries.hpp"
 #include "core/declaration/permissions.hpp"
 #include "core/encoding/json.hpp"
-#include "core/queries/health.hpp"
 #include "core/values/time_zone_rules.hpp"
-#include "http/access/budget_report.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/identity/principal.hpp"
 #include "http/message/forwarded.hpp"
@@ -26,7 +21,6 @@ namespace crema::http {
 namespace {
 
 using nlohmann::json;
-using telemetry::time_series;
 
 response links(const site& s, const request& r, std::string_view path) {
   return {200, rows_media(r.accept), links_body(s.table, s.base(r), path)};
@@ -60,48 +54,6 @@ action handle_problems(const site&, const call_ptr& c) { return describe_problem
 
 action handle_page(const site& s, const call_ptr& c) { return s.files.answer(c->r, c->segments().subspan(1), s.base_path(c->r)); }
 
-// Of the whole process: a follower may have lost threads while it led.
-void add_threads_health(json& components) {
-  const auto steps = process::watchdog::stuck_steps();
-  if (steps.empty()) return;
-  const auto lost = static_cast<std::size_t>(std::ranges::count(steps, true, &process::stuck_step::is_abandoned));
-  json problems = json::array();
-  for (const auto& step : steps)
-    problems.push_back(step.name() + (step.is_abandoned ? " did not return, and its thread is lost until the node restarts."
-                                                        : " has been running for " + std::to_string(step.age.count()) + " ms."));
-  components["threads"] = {{"status", lost < steps.size() ? "DOWN" : "DEGRADED"},
-                           {"lost", lost},
-                           {"lostMax", process::watchdog::lost_threads_max},
-                           {"problems", problems},
-                           {"stuck", steps}};
-}
-
-json health_components(const site& s, const request& r) {
-  auto components = s.facade.health();
-  add_threads_health(components);
-  if (auto exceeded = s.budgets != nullptr ? s.budgets->health(r.ticks_ms) : json(); !exceeded.is_null())
-    components["budgets"] = std::move(exceeded);
-  if (s.settings.add_health) s.settings.add_health(s.prefix, components);
-  if (s.settings.expiries)
-    if (const auto warnings = s.settings.expiries->warnings(r.now.ms); !warnings.empty())
-      components["certificates"] = {{"status", "DEGRADED"}, {"problems", warnings}};
-  if (s.settings.insecure) components["security"] = {{"status", "UP"}, {"insecure", true}};
-  if (authorize_operator(s, r))  // others may only know whether it is well
-    for (auto& component : components) component = {{"status", component.value("status", "UP")}};
-  return components;
-}
-
-action handle_health(const site& s, const call_ptr& c) {
-  const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
-  const bool up = (readiness || s.facade.live()) && (liveness || s.ready());
-  json document{{"status", up ? "UP" : "DOWN"}};
-  if (!liveness && !readiness) {
-    const auto components = health_components(s, c->r);
-    document = {{"status", up ? overall_status(components) : "DOWN"}, {"groups", {"liveness", "readiness"}}, {"components", components}};
-  }
-  return json_response(document["status"] == "DOWN" ? 503 : 200, dump_json(document));
-}
-
 action handle_info(const site& s, const call_ptr&) {
   const auto& system = s.facade.system();
   json contexts = json::array(), unused = json::array();
@@ -120,7 +72,10 @@ action handle_info(const site& s, const call_ptr&) {
                         {"collections", collections}});
 }
 
-action handle_metrics(const site& s, const call_ptr&) { return response{200, content::metrics, s.facade.metrics()}; }
+action handle_metrics(const site& s, const call_ptr& c) {
+  publish_conditions(s, c->r.now, c->r.ticks_ms);
+  return response{200, content::metrics, s.facade.metrics()};
+}
 
 action handle_settings(const site& s, const call_ptr&) { return json_response(200, s.settings.explained); }
 
@@ -162,28 +117,6 @@ action handle_traces(const site& s, const call_ptr& c) {
   if (c->size() > 2 && !is_trace_id) return show_spans({}, c->r);
   if (s.facade.others() != nullptr && !c->r.from_node) return ask_all_for_spans(s.facade, c->r, trace_id);
   return show_spans(s.facade.traces(trace_id), c->r);
-}
-
-// Unknown values become null, since JSON has no NaN.
-json series_of(const time_series::shown& h) {
-  constexpr double kept_digits = 1000;
-  json series = json::object();
-  for (std::size_t i = 0; i < time_series::names.size(); ++i) {
-    auto& values = series[std::string(time_series::names[i])] = json::array();
-    for (const auto& p : h.points) values.push_back(std::round(p[i] * kept_digits) / kept_digits);
-  }
-  return series;
-}
-
-action handle_time_series(const site& s, const call_ptr& c) {
-  auto last = std::optional<std::uint64_t>(time_series::points_max);
-  if (const auto* const text = c->target.parameter("last")) last = parse_id(*text);
-  if (!last) return render(bad_parameter("last", "a positive number is expected."), c->r);
-  if (s.recent_metrics == nullptr) return not_found(c->r, "This node records no time series.");
-  return background_plan{[kept = s.recent_metrics, n = *last] {
-    const auto h = kept->last(n);
-    return json_document({{"stepSeconds", time_series::step.count()}, {"to", to_iso_text(timestamp{h.to_ms})}, {"series", series_of(h)}});
-  }};
 }
 
 action switch_context(const site& s, const call_ptr& c) {
@@ -302,9 +235,10 @@ constexpr std::array all{
     fixed_path{"/actuator/health", probe, read_only, handle_health},
     fixed_path{"/actuator/health/liveness", probe, read_only, handle_health},
     fixed_path{"/actuator/health/readiness", probe, read_only, handle_health},
+    fixed_path{"/actuator/conditions", is_operation, read_only, handle_conditions, "What is wrong in the whole system", "conditions"},
     fixed_path{"/actuator/info", is_operation | for_managers, read_only, handle_info, "Version and system", "info"},
     fixed_path{"/actuator/prometheus", is_operation | server_wide, read_only, handle_metrics},
-    fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of this node's metrics for the last hour", "history"},
+    fixed_path{"/actuator/history", is_operation, read_only, handle_time_series, "Time series of the system's metrics for the last hour", "history"},
     fixed_path{"/actuator/settings", management, read_only, handle_settings, "This node's settings, with secrets masked", "setting[]"},
     fixed_path{"/actuator/permissions", is_operation, read_only, handle_permissions, "The permissions of each role", "permissions"},
     fixed_path{"/actuator/circuitbreakers", asked_of_leader, read_only, inspect, "Bulkheads and their circuits", "circuitBreakers"},
@@ -364,7 +298,5 @@ response describe_problems(const request& r, const std::string* slug) {
   for (const auto& kind : known) list.append("/problems/").append(kind.slug).append("\n");
   return {200, content::text, std::move(list)};
 }
-
-std::string health_status(const site& s, const request& r) { return overall_status(health_components(s, r)); }
 
 }  // namespace crema::http

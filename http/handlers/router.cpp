@@ -7,10 +7,11 @@
 
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
-#include "core/queries/health.hpp"
+#include "core/queries/health_report.hpp"
 #include "core/queries/row_lookup.hpp"
 #include "http/access/scope.hpp"
 #include "http/handlers/handlers.hpp"
+#include "http/message/machine_time.hpp"
 
 namespace crema::http {
 
@@ -141,10 +142,11 @@ site::site(const server_settings& its_settings, const mounted& m, authenticator&
       paths(fixed_paths(settings)),
       table(facade.system(), paths),
       webhooks(facade.system(), m.webhooks),
-      files(settings, facade.system().name),
+      files(settings, facade.system(), static_cast<shard_id>(facade.shards().size())),
       staff_roles(staff_roles_of(facade.system(), settings)),
       takes_anonymous(settings.anonymous &&
-                      std::ranges::any_of(table.resources(), [](const auto& entry) { return has_anonymous_grants(*entry.declared); })) {
+                      std::ranges::any_of(table.resources(), [](const auto& entry) { return has_anonymous_grants(*entry.declared); })),
+      conditions(facade.system(), prefix, settings.node, m.metrics) {
   for (auto* const shard : facade.shards())
     shards.push_back(std::make_unique<site>(settings, mounted{prefix, shard, nullptr, recent_metrics}, auth));
 }
@@ -205,7 +207,7 @@ site::fallback site::fallback_for(const request& r) const {
   const auto path = r.path().substr(std::min(prefix.size() + 1, r.path().size()));
   const auto collection = path.substr(0, path.find('/')), rest = path.substr(collection.size());
   const auto* const entry = table.find(collection);
-  if (entry == nullptr) return fallback::refusal;
+  if (entry == nullptr) return prefers_partial(r.prefer) && reads_of(r).is_stream ? fallback::omission : fallback::refusal;
   const bool is_list = rest.size() <= 1 || rest.starts_with("/search");
   if (entry->context != nullptr && entry->context->is_reference_data && (is_list || parse_number(rest.substr(1)))) return fallback::copy;
   return is_list && prefers_partial(r.prefer) ? fallback::omission : fallback::refusal;
@@ -215,6 +217,17 @@ version_scope site::scope_of(const resource_entry& entry, std::uint64_t id) cons
   const auto all = facade.shards();
   return {all.empty() ? facade.history() : all[shards_of(facade.system(), entry.ref, static_cast<shard_id>(all.size())).of(id)]->history(),
           entry.context->version};
+}
+
+shard_mask site::unavailable_for(const query_scope& reads) const {
+  const auto all = facade.shards();
+  if (all.empty()) return {};
+  const auto count = static_cast<shard_id>(all.size());
+  const auto needed = reads.collection ? shards_of(facade.system(), *reads.collection, count) : shard_range{0, count};
+  shard_mask missing;
+  for (auto shard = needed.first; shard < needed.end(); ++shard)
+    missing[shard] = all[shard]->others() != nullptr && all[shard]->others()->is_unavailable();
+  return missing;
 }
 
 query_scope site::reads_of(const stored_session& session) const { return {settings.sessions->rows(), session.id}; }
@@ -310,6 +323,13 @@ void router::handle_other_nodes(const std::function<void(std::function<void()> w
   }
 }
 
+void router::sample_conditions(const std::vector<telemetry::reading>& readings) const {
+  for (const auto& m : all_) {
+    m.conditions.sample(readings);
+    publish_conditions(m, wall_clock(), steady_ms());
+  }
+}
+
 void router::set_draining() noexcept {
   for (auto& m : all_) m.is_draining = true;
 }
@@ -337,6 +357,7 @@ response router::handle_server_wide(const request& r, std::span<const std::strin
   if (path[0] == "problems") return describe_problems(r, path.size() > 1 ? &path[1] : nullptr);
   if (path[1] == "health") return handle_health(r, path.size() > 2 ? path[2] : std::string_view());
   if (const auto refused = authorize_operator(first, r)) return render(*refused, r);
+  for (const auto& m : all_) publish_conditions(m, r.now, r.ticks_ms);
   return {200, content::metrics, first.facade.metrics()};
 }
 

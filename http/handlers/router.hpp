@@ -29,6 +29,7 @@
 #include "http/extension/anonymous_access.hpp"
 #include "http/extension/api_extension.hpp"
 #include "http/extension/session_store.hpp"
+#include "http/handlers/condition_monitor.hpp"
 #include "http/handlers/pages.hpp"
 #include "http/handlers/webhooks.hpp"
 #include "http/message/forwarded.hpp"
@@ -121,6 +122,7 @@ struct mounted {
   const telemetry::time_series* recent_metrics = nullptr;  ///< nullptr: none is kept
   feed::event_feed* topics = nullptr;                      ///< nullptr: there are no consumer groups
   webhook_dependencies webhooks = {};
+  telemetry::metrics* metrics = nullptr;   ///< with the label of the system; nullptr: its conditions are not exported
   const budget_report* budgets = nullptr;  ///< set by the server
 };
 
@@ -145,8 +147,9 @@ struct site {
   const std::vector<std::string> staff_roles;
   const bool takes_anonymous;
   std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
-  /// Runs a request to one shard of a standalone node on another thread.
+  /// Runs work on a thread that may block, or drops it if the server has stopped. A copy may outlive the server.
   std::function<void(std::function<void()>)> run_slowly = [](const auto& work) { work(); };
+  mutable condition_monitor conditions;
   std::atomic<bool> is_draining = false;
   mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
   mutable std::string openapi;
@@ -189,6 +192,8 @@ struct site {
   /// The collection that the path is in, and its row if that is all which the request needs.
   query_scope reads_of(const request& r) const;
   query_scope reads_of(const stored_session& session) const;
+  /// The unavailable ones among the shards of the collection, or of the system.
+  shard_mask unavailable_for(const query_scope& reads) const;
 };
 
 /// One request on its way through a site. Shared: a background query outlives the call that planned it.
@@ -232,6 +237,8 @@ class router {
   cache_policy cache_policy_of(route_id route) const noexcept;
   /// Starts serving requests from other nodes. `run` executes them on a thread that may block; {} stops serving.
   void handle_other_nodes(const std::function<void(std::function<void()> work)>& run);
+  /// As condition_monitor::sample, for each system.
+  void sample_conditions(const std::vector<telemetry::reading>& readings) const;
   /// From now on readiness is DOWN.
   void set_draining() noexcept;
 

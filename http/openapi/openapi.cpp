@@ -70,7 +70,7 @@ json shared_parameters(const server_settings& settings) {
       {"ifChanged", parameter("header", "If-None-Match", false, with_example(text, "\"1-0\""),
                               "Only if the response has none of these ETags; else 304.")},
       {"PreferPartial", parameter("header", "Prefer", false, with_example(text, "partial"),
-                                  "`partial`: leave out the rows of unavailable shards, instead of answering 503.")},
+                                  "`partial`: leave out the rows or events of unavailable shards, instead of answering 503.")},
       {"Prefer", parameter("header", "Prefer", false, with_example(text, "wait=5"),
                            "`wait=5`: while the resource is pending, the response waits for up to 5 seconds (RFC 7240).")},
       {"Idempotency-Key", parameter("header", "Idempotency-Key", settings.require_idempotency_key, key,

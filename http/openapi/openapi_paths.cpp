@@ -407,10 +407,11 @@ json event_schema(const system_declaration& system) {
       open_object({{"eventType", event_names(system)},
                    {"timestamp", system.is_spring_compatible ? described(text, "UTC, as 20210119130159.") : formatted("date-time")},
                    {"id", described(number, "The number of the aggregate.")},
-                   {"offset", described(number, "Strictly increasing. Use it in `from` to resume reading.")},
+                   {"offset", described(number, "Strictly increasing; with `Prefer: partial`, only within a shard.")},
                    {"traceId", trace_id},
                    {"context", context_names(system)}});
   schema["properties"]["principal"] = schema_ref("recordedPrincipal");
+  schema["properties"]["_next"] = described(text, "In NDJSON with `Prefer: partial`: the `from` that resumes after this event.");
   schema["required"] = {"eventType", "timestamp", "id", "offset", "traceId", "context"};
   return described(schema, "An event, with the aggregate's fields at that time.");
 }
@@ -418,16 +419,20 @@ json event_schema(const system_declaration& system) {
 operation stream_operation(const std::string& tag, const std::string& summary, unsigned problem, json filters = json::array()) {
   operation o{tag, summary, json::object(), {problem, 410}, std::move(filters)};
   o.description = summary + ", oldest first: as NDJSON, or as server-sent events if `Accept` names them.";
-  o.parameters.push_back(query("from", matching("^(end|([0-9a-f]{16}-)?[0-9]{1,18})$"),
-                               "The first offset to read, optionally prefixed with its history id and a hyphen, like the ids of "
-                               "server-sent events. `end`: only new events."));
+  const std::string place = "([0-9a-f]{16}-)?[0-9]{1,18}(,[0-9]{1,2}:[0-9]{1,18})*";
+  o.parameters.push_back(
+      query("from", matching("^(end|" + place + ")$"),
+            "The first offset to read, optionally prefixed with its history id and a hyphen, like the ids of "
+            "server-sent events. `end`: only new events. The position of a partial stream also lists the shards that lag."));
   o.parameters.push_back(query("follow", boolean_schema,
                                "Whether the stream continues with new events; by default server-sent events do, and NDJSON does not."));
-  o.parameters.push_back(parameter("header", "Last-Event-ID", false, matching("^(([0-9a-f]{16}-)?[0-9]{1,18})?$"),
+  o.parameters.push_back(parameter("header", "Last-Event-ID", false, matching("^(" + place + ")?$"),
                                    "The last offset received. Takes precedence over `from`."));
+  o.parameters.push_back(parameter_ref("PreferPartial"));
   const json lines = {{"type", "string"}, {"contentMediaType", "application/json"}, {"contentSchema", schema_ref("event")}};
   const auto media = with(content("application/x-ndjson", lines), "text/event-stream", {{"schema", text}});
-  o.responses["200"] = answer("One event per line.", media, {"Crema-History", "Crema-From"});
+  o.responses["200"] = answer("One event per line. With `Prefer: partial`, a line with `missingShards` reports each change of those.",
+                              media, {"Crema-History", "Crema-From", "Crema-Missing-Shards"});
   return o;
 }
 
@@ -654,7 +659,7 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
       paths[std::string(row.path)]["get"]["responses"]["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
   }
   for (const auto* path : {"/actuator/cluster", "/actuator/traces/{id}"}) paths[path]["get"]["responses"]["404"] = problem_ref(404);
-  paths["/actuator/health"]["get"] = health_probe("Health with components", "health");
+  paths["/actuator/health"]["get"] = health_probe("The health of this process, with components", "health");
   paths["/actuator/health/liveness"]["get"] = health_probe("Whether the node has to be restarted", "status");
   paths["/actuator/health/readiness"]["get"] = health_probe("Whether the node accepts requests", "status");
   paths["/actuator/prometheus"]["get"] = operator_report("Metrics", as_text());
@@ -672,6 +677,7 @@ void add_parameters(json& paths, const system_declaration& system) {
       {"/problems/{slug}", parameter("path", "slug", true, one_of(slugs), "The last segment of a problem's `type`.")},
       {"/actuator/history",
        query("last", with(positive, "default", telemetry::time_series::points_max), "The number of most recent values to return.")},
+      {"/actuator/history", query("node", not_empty, "Only this node of a cluster.")},
       {"/actuator/holds", context},
       {"/actuator/actors", context},
       {"/actuator/actors", query("aggregate", aggregate_names(system), "Only this aggregate, with the messages in its mailbox.")},

@@ -1,6 +1,9 @@
 // OpenAPI response schemas of the operator endpoints. The console's types are generated from them, so they list every field.
 #include "core/base/telemetry/time_series.hpp"
+#include "core/queries/condition.hpp"
 #include "http/openapi/openapi_parts.hpp"
+
+#include <map>
 
 namespace crema::http::openapi {
 
@@ -14,20 +17,20 @@ void add_trace_schemas(json& all) {
   const std::vector<std::string> kinds(principal_kind_names.begin() + 1, principal_kind_names.end());
   all["recordedPrincipal"] = described(object({{"kind", one_of(kinds)}}, {{{"id", "name"}, text}}),
                                        "Who made the change. Only managers and operators see it. Omitted if it is unknown.");
-  all["causalStep"] =
-      object({{"aggregate", text},
-              {"cause", one_of({"request", "ask", "message", "timer", "notification", "replay", "call", "result", "webhook"})},
-              {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended", "refused"})},
-              {"steps", several("causalStep")}},
-             {{{"message", "dueAt", "traceId", "previousTraceId", "nextTraceId", "spanId", "key", "node"}, text},
-              {"principal", schema_ref("recordedPrincipal")},
-              {"tries", several("callTry")},
-              {"marks", several("mark")},
-              {{"events", "notes"}, list_of(text)},
-              {{"queuedMs", "handledMs", "committedMs"}, decimal},
-              {{"sequence", "version", "causation", "failedTries", "shard"}, number},
-              {"marksComplete", boolean_schema},
-              {"deadLetter", object({{"id", number}, {"attempts", number}})}});
+  all["causalStep"] = object(
+      {{"aggregate", text},
+       {"cause", one_of({"request", "ask", "message", "timer", "notification", "replay", "call", "result", "webhook"})},
+       {"state", one_of({"recorded", "waiting", "dead", "dropped", "unknown", "cancelled", "fired", "ended", "refused"})},
+       {"steps", several("causalStep")}},
+      {{{"message", "dueAt", "traceId", "previousTraceId", "nextTraceId", "spanId", "key", "node"}, text},
+       {"principal", schema_ref("recordedPrincipal")},
+       {"tries", several("callTry")},
+       {"marks", several("mark")},
+       {{"events", "notes"}, list_of(text)},
+       {{"queuedMs", "handledMs", "committedMs"}, decimal},
+       {{"sequence", "version", "causation", "failedTries", "shard"}, number},
+       {"marksComplete", described(boolean_schema, "False if a node that ran one of its steps does not answer, or has lost its spans.")},
+       {"deadLetter", object({{"id", number}, {"attempts", number}})}});
   all["callTry"] = object({{"kind", one_of({"call", "lookup"})}, {{"startMs", "durationMs"}, decimal}, {"failed", boolean_schema}},
                           {{"status", number}, {"note", text}});
   all["mark"] = object({{"kind", one_of({"queue", "fault", "crash", "restart", "redelivery", "refusal", "conflict", "repeat"})},
@@ -37,8 +40,8 @@ void add_trace_schemas(json& all) {
   all["causalTree"] =
       object({{{"aggregate", "startedAt"}, text}, {"durationMs", decimal}, {"complete", boolean_schema}, {"steps", several("causalStep")}},
              {{"hiddenContexts", described(list_of(text), "Their steps are left out, because the reader may not read all their rows.")}});
-  const auto kind = one_of({"request", "timer", "wait", "handle", "ask", "commit", "view", "notify", "call", "lookup", "queue", "fault",
-                            "crash", "restart", "redelivery", "refusal", "conflict", "repeat"});
+  const auto kind = one_of({"request", "timer", "wait", "handle", "ask", "serve", "commit", "view", "notify", "call", "lookup", "queue",
+                            "fault", "crash", "restart", "redelivery", "refusal", "conflict", "repeat"});
   all["span"] =
       object({{{"traceId", "spanId", "name"}, text}, {"kind", kind}, {{"startUs", "durationUs"}, number}, {"failed", boolean_schema}},
              {{{"parentSpanId", "previousTraceId", "aggregate", "note", "node"}, text}, {"shard", number}});
@@ -47,38 +50,47 @@ void add_trace_schemas(json& all) {
 
 // Which components there are depends on the node: one that follows in a cluster has no actors.
 json health_schema() {
-  const members status{"status", up}, up_or_degraded{"status", one_of({"UP", "DEGRADED"})};
-  const std::vector<members> components = {
-      {"journal", object({status, {"queue", number}}, {{"problems", list_of(text)}})},
+  const auto status = one_of({"UP", "DEGRADED", "DOWN"});
+  std::map<std::string, std::vector<members>> details = {
+      {"journal", {{"queue", number}}},
       {"storage",
-       object({status, {{"bytesUsed", "bytesLimit", "bytesInMemory", "damagedValues"}, number}, {"slowsCommits", boolean_schema}},
-              {{"shortage", one_of({"disk", "mapBytesMax"})}})},
-      {"recovery", object({status})},
-      {"threads", object({{"status", one_of({"DOWN", "DEGRADED"})},
-                          {{"lost", "lostMax"}, number},
-                          {"problems", list_of(text)},
-                          {"stuck", several("stuckStep")}})},
-      {"outbox", object({status, {"full", list_of(text)}, {"limit", number}})},
-      {"notifications", object({status, {{"failingReceivers", "waitingForRetry"}, number}})},
-      {"services", object({up_or_degraded, {"problems", list_of(text)}}, {{"details", several("externalService")}})},
-      {"clock", object({status, {"jumps", number}},
-                       {{"lastJump", object({{"at", text}, {"byMs", number}})}, {{"machineOffsetMs", "recordsAheadMs"}, number}})},
-      {"builds", object({status, {"unfinished", several("build")}})},
-      {"asks", object({status, {"openCircuits", list_of(number)}})},
-      {"duties", object({up_or_degraded,
-                         {"problems", list_of(text)},
-                         {"details", map_of(object({up_or_degraded}, {{{"succeededUntil", "dueAt", "lastError"}, text}}))}})},
-      {"versions", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
-      {"losses", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
-      {"viewCopy", object({up_or_degraded, {"connected", boolean_schema}}, {{"behind", number}})},
-      {"budgets", object({{"status", one_of({"DEGRADED"})}, {"details", map_of(text)}})},
-      {"backup", object({up_or_degraded}, {{"ageMs", number}, {"appendOnly", boolean_schema}})},
-      {"certificates", object({{"status", one_of({"DEGRADED"})}, {"problems", list_of(text)}})},
-      {"contexts", object({status, {"details", map_of(one_of({"UP", "STOPPED"}))}})},
-      {"security", object({status, {"insecure", boolean_schema}})},
-      {"microservices", object({status, {"details", map_of(up)}})},
-      {"cluster", schema_ref("cluster")}};
-  return object({{"status", one_of({"UP", "DEGRADED", "DOWN"})}, {"groups", list_of(text)}, {"components", object({}, components)}});
+       {{{"bytesUsed", "bytesLimit", "bytesInMemory", "damagedValues"}, number},
+        {"slowsCommits", boolean_schema},
+        {"shortage", one_of({"disk", "mapBytesMax"})}}},
+      {"recovery", {{"waitsFor", list_of(text)}}},
+      {"threads", {{{"lost", "lostMax"}, number}, {"stuck", several("stuckStep")}}},
+      {"outbox", {{"full", list_of(text)}, {"limit", number}}},
+      {"notifications", {{{"failingReceivers", "waitingForRetry"}, number}}},
+      {"services", {{"details", several("externalService")}}},
+      {"clock", {{{"jumps", "machineOffsetMs", "recordsAheadMs"}, number}, {"lastJump", object({{"at", text}, {"byMs", number}})}}},
+      {"builds", {{"unfinished", several("build")}}},
+      {"asks", {{"openCircuits", list_of(number)}}},
+      {"duties", {{"details", map_of(object({{"status", status}}, {{{"succeededUntil", "dueAt", "lastError"}, text}}))}}},
+      {"viewCopy", {{"connected", boolean_schema}, {"behind", number}}},
+      {"budgets", {{"details", map_of(text)}}},
+      {"backup", {{"ageMs", number}, {"appendOnly", boolean_schema}}},
+      {"contexts", {{"details", map_of(one_of({"UP", "STOPPED"}))}}},
+      {"security", {{"insecure", boolean_schema}}}};
+  for (const auto& kind : condition_kinds()) details.try_emplace(std::string(kind.component));
+  std::vector<members> components;
+  for (auto& [name, optional] : details) {
+    if (!optional.empty()) optional.emplace_back("shards", map_of(object({}, optional)));
+    optional.emplace_back("problems", list_of(text));
+    components.emplace_back(name, object({{"status", status}}, optional));
+  }
+  return object({{"status", status}, {"groups", list_of(text)}, {"components", object({}, components)}});
+}
+
+json condition_schema() {
+  std::vector<std::string> types;
+  for (const auto& kind : condition_kinds()) types.emplace_back(kind.name);
+  return object({{"type", one_of(types)},
+                 {{"subject", "summary", "detail", "remedy"}, text},
+                 {"severity", one_of({"critical", "warning", "info"})},
+                 {"since", formatted("date-time")}},
+                {{"command", described(text, "Starts the node that is down; see cluster.startCommand.")},
+                 {"waiting", object({}, {{"messages", number}, {{"views", "books"}, list_of(text)}})},
+                 {"nodes", described(list_of(text), "The nodes that report it.")}});
 }
 
 json circuit_schema() { return one_of({"CLOSED", "OPEN", "HALF_OPEN"}); }
@@ -160,7 +172,7 @@ void add_waiting_schemas(json& all) {
                         {"waiting", described(number, "The messages that wait for the aggregate.")}},
                        {{"rootShard", number}, {"oldestWaiter", described(text, "The root of the oldest chain that waits.")}});
   all["holds"] = object({{"holds", several("hold")}, {"more", number}});
-  const auto state = one_of({"failing", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"});
+  const auto state = one_of({"failing", "receiver down", "context stopped", "paused", "circuit open", "queued", "in transit", "not due"});
   all["waitingMessage"] = object(
       {{{"id", "from", "to", "message"}, text}, {"kind", one_of({"message", "call", "result", "webhook", "timer"})}, {"state", state}},
       {{{"dueAt", "since", "lastError"}, text}, tries});
@@ -241,20 +253,22 @@ json time_series_schema() {
                                   "99th percentile latency, in milliseconds.",
                                   "Mean commit duration.",
                                   "Events per second.",
-                                  "Queued messages and records.",
+                                  "Messages in mailboxes and outboxes, and records that wait for a commit.",
                                   "Active aggregates.",
                                   "Restarts per second.",
                                   "New dead letters per second.",
-                                  "Memory of the process, in 1,000,000 bytes.",
-                                  "CPU usage of the process; 100 is one core."};
+                                  "Memory, in 1,000,000 bytes.",
+                                  "CPU usage; 100 is one core."};
   static_assert(std::size(meanings) == telemetry::time_series::names.size());
   const json values = list_of({{"type", {"number", "null"}}, {"format", "double"}});
   std::vector<members> series;
   for (std::size_t i = 0; i < std::size(meanings); ++i)
     series.emplace_back(telemetry::time_series::names[i], described(values, meanings[i]));
-  return object({{"stepSeconds", number},
-                 {"to", described(formatted("date-time"), "When the last value of each series was taken.")},
-                 {"series", described(object(series), "All series have the same length, oldest value first. Missing values are null.")}});
+  return object(
+      {{"stepSeconds", number},
+       {"to", described(formatted("date-time"), "When the last value of each series was taken.")},
+       {"series", described(object(series), "All series have the same length, oldest value first. Missing values are null.")}},
+      {{"nodes", described(list_of(text), "The nodes that have answered. Of durations, the longest counts; all else is added up.")}});
 }
 
 json setting_schema() {
@@ -317,6 +331,8 @@ void add_group_schemas(json& all) {
 
 json operator_schemas() {
   json all = {{"health", health_schema()}, {"history", time_series_schema()}, {"setting", setting_schema()}};
+  all["condition"] = condition_schema();
+  all["conditions"] = object({{"status", one_of({"UP", "DEGRADED"})}, {"conditions", several("condition")}});
   all["status"] = object({{"status", up}});
   all["info"] = object(
       {{{"name", "version", "system", "timeZoneRules"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});

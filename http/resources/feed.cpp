@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/encoding/principal_codec.hpp"
+#include "http/message/message.hpp"
 
 namespace crema::http {
 
@@ -63,14 +65,62 @@ struct added_members {
 }
 
 void append_feed_entry(std::string& out, const query_port& facade, const stored_event& e, bool sse, bool shows_principal) {
-  if (sse) out.append("id: ").append(place_of(facade, e.offset)).append("\ndata: ");
+  if (sse) out.append("id: ").append(place_of(facade, {e.offset})).append("\ndata: ");
   append_event(out, facade.system(), e, shows_principal);
   out.append(sse ? "\n\n" : "\n");
 }
 
-std::string place_of(const query_port& facade, std::uint64_t offset) {
-  const std::string history(facade.history());
-  return (history.empty() ? "" : history + "-") + std::to_string(offset);
+void append_partial_entry(std::string& out, const query_port& facade, const stored_event& e, const event_position& next, bool sse,
+                          bool shows_principal) {
+  if (sse) out.append("id: ").append(event_id_before(facade, next)).append("\ndata: ");
+  append_event(out, facade.system(), e, shows_principal);
+  if (sse) {
+    out.append("\n\n");
+    return;
+  }
+  out.back() = ',';
+  out.append("\"_next\":\"").append(place_of(facade, next)).append("\"}\n");
+}
+
+void append_missing_shards(std::string& out, const system_declaration& system, shard_id shards, shard_mask missing, bool sse) {
+  if (sse) out.append("event: missing-shards\ndata: ");
+  out.append("{\"missingShards\":[").append(list_shards(missing)).append("],\"detail\":");
+  append_json_text(out, missing.any() ? describe_unavailable(system, missing, shards) : "No shard is missing.");
+  out.append(sse ? "}\n\n" : "}\n");
+}
+
+std::string place_of(const query_port& facade, const event_position& position) {
+  std::string text(facade.history());
+  text.append(text.empty() ? "" : "-").append(std::to_string(position.from));
+  for (const auto& [shard, from] : position.lagging)
+    text.append(",").append(std::to_string(shard)).append(":").append(std::to_string(from));
+  return text;
+}
+
+std::string event_id_before(const query_port& facade, event_position position) {
+  --position.from;
+  return place_of(facade, position);
+}
+
+std::optional<place> parse_place(std::string_view text, std::size_t shards) {
+  place p;
+  if (const auto dash = text.find('-'); dash != std::string_view::npos) {
+    p.history = text.substr(0, dash);
+    if (p.history.size() != 16 || p.history.find_first_not_of("0123456789abcdef") != std::string_view::npos) return std::nullopt;
+    text.remove_prefix(dash + 1);
+  }
+  const auto from = parse_number(text.substr(0, text.find(',')));
+  if (!from) return std::nullopt;
+  p.position.from = *from;
+  for (auto comma = text.find(','); comma != std::string_view::npos; comma = text.find(',')) {
+    text.remove_prefix(comma + 1);
+    const auto entry = text.substr(0, text.find(','));
+    const auto colon = entry.find(':');
+    if (colon == std::string_view::npos) return std::nullopt;
+    const auto shard = parse_number(entry.substr(0, colon)), own = parse_number(entry.substr(colon + 1));
+    if (!shard || !own || *shard >= shards || *own > *from || !p.position.lagging.emplace(*shard, *own).second) return std::nullopt;
+  }
+  return p;
 }
 
 void append_feed_reset(std::string& out, const query_port& facade, const std::string& why) {

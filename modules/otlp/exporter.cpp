@@ -89,7 +89,7 @@ std::pair<std::string_view, std::uint16_t> server_of(std::string_view url) {
 enum class span_kind : std::uint8_t { internal = 1, server = 2, client = 3, consumer = 5 };
 
 span_kind kind_of(const telemetry::span& s) {
-  if (s.kind == "request") return span_kind::server;
+  if (s.kind == "request" || s.kind == "serve") return span_kind::server;
   if (s.kind == "ask" || s.kind == "notify" || s.kind == "call" || s.kind == "lookup") return span_kind::client;
   return s.kind == "wait" ? span_kind::consumer : span_kind::internal;
 }

@@ -2,12 +2,17 @@
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"
 #include "core/base/process/process.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/ports/system_facade.hpp"
 #include "modules/otlp/exporter.hpp"
 
 namespace crema::otlp {
 
 namespace {
+
+std::string service_name_of(const system_declaration& split, const std::vector<std::string>& contexts) {
+  return contexts == std::vector<std::string>{"none"} ? "gateway" : microservice_name(split, microservice_with(split, contexts));
+}
 
 class export_task final : public module_task {
  public:
@@ -28,7 +33,8 @@ class otlp_module final : public node_module {
          config::http_url().also_by({{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", ""}, {"OTEL_EXPORTER_OTLP_ENDPOINT", "/v1/traces"}}),
          "OTLP/HTTP endpoint for spans, such as http://127.0.0.1:4318/v1/traces. If empty, spans are not exported.");
     bind(settings_.service_name, "trace.serviceName", config::text().also_by({{"OTEL_SERVICE_NAME", ""}}),
-         "The service.name of exported spans. If empty, it is taken from trace.resourceAttributes and defaults to crema.");
+         "The service.name of exported spans. If empty, it is taken from trace.resourceAttributes and defaults to the name of the node's "
+         "microservice, to gateway, or to crema.");
     bind(settings_.resource_attributes, "trace.resourceAttributes",
          config::list("key=value", config::is_assignment).also_by({{"OTEL_RESOURCE_ATTRIBUTES", ""}}),
          "Additional resource attributes of exported spans. Values are percent-encoded.");
@@ -45,6 +51,9 @@ class otlp_module final : public node_module {
     auto& attributes = settings.resource_attributes;  // a later one wins, so the operator's do
     if (const auto& node = parts.settings.cluster.node; !node.empty())
       attributes.insert(attributes.begin(), {"service.instance.id=" + node, "crema.node=" + node});
+    if (const auto& system = parts.systems.front().facade->system(); !system.microservices.empty())  // a cluster serves one system
+      attributes.insert(attributes.begin(),
+                        {"service.name=" + service_name_of(system, parts.settings.cluster.contexts), "service.namespace=" + system.name});
     std::vector<span_source> sources;
     for (const auto& s : parts.systems) sources.push_back({s.facade->system().name, s.traces});
     return std::make_unique<export_task>(settings, std::move(sources), parts);

@@ -172,6 +172,7 @@ void declare_books(system_builder& s) {
   const auto opens = [](const item_change& e) { return e.count > 0; };
   const auto closes = [](const item_change& e) { return e.count < 0; };
   s.book("open-items", "Each open item has been resolved.")
+      .compared_by("reconciliation")
       .left("opened", adds<item_changed>(opens))
       .right("closed", adds<item_changed>(closes));
   s.book("provider-account", "Each payout equals its parts, and each other movement has been accepted.")

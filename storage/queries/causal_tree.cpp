@@ -237,6 +237,7 @@ class shard_reader {
     step.cause = step_cause::ask;
     step.subject = r->subject;
     step.shard = shard_;
+    step.stored_at = r->sequence;
     r->intent ? arrive(step, r->open_ref(), r->subject) : expand(step, r);
     return step;
   }
@@ -249,6 +250,7 @@ class shard_reader {
     step.queued = sent;
     step.sender = m.trace;
     step.shard = shard_;
+    if (m.call || m.due_ms == 0) step.stored_at = m.ref.id.sequence;
     if (m.call) {
       follow_call(step, m);
       return step;
@@ -257,6 +259,8 @@ class shard_reader {
       step.state = step_state::waiting;
       if (!all_.can_read(*to)) {
         if (!waits(m.ref)) step.state = step_state::unknown;
+        step.shard = *to;  // it may have arrived
+        step.stored_at = 0;
         return step;
       }
       auto arrived = shard_reader(all_, *to).find_arrived(m, shard_);

@@ -63,6 +63,7 @@ struct causal_step {
   std::int64_t due_ms = 0;                       ///< wall clock; > 0: of a timer
   std::shared_ptr<const journal_record> record;  ///< null where nothing is recorded or found
   shard_id shard = 0;                            ///< where the record is, and its sequence counts; without one, where the message waits
+  std::optional<std::uint64_t> stored_at;        ///< the sequence from which its message has waited in `shard`; 0: that is not known
   std::string node;                              ///< that wrote the record; empty with one shard, and where that is not known
   std::shared_ptr<const stored_message> call;    ///< set: the step is this call, or its replay
   std::vector<causal_step> steps;                ///< what it caused: asks first, then messages in their order

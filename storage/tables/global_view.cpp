@@ -62,6 +62,7 @@ record_ptr reduced_for(const view_declaration& view, const journal_record& whole
     for (const auto& m : whole.messages) r->causes.push_back({*whole.arrived_from, m.first_id.sequence});
   if (std::ranges::none_of(whole.events, is_projected)) return r;
   r->principal = whole.principal;
+  r->trace = whole.trace;
   for (const auto& e : whole.events) r->events.push_back(is_projected(e) ? e : value(e.type(), e.type().make()));
   return r;
 }
@@ -110,11 +111,11 @@ global_view::global_view(const view_declaration& view, const store& first_shard,
   }
 }
 
-bool global_view::advance(std::size_t limit) {
-  const auto released = sources_.take(limit);
-  for (const auto& r : released) rows_.apply(r);
-  unwritten_ += released.size();
-  return !released.empty();
+bool global_view::apply(const record_ptr& released) {
+  const auto before = shown_.size();
+  rows_.apply(released);
+  ++unwritten_;
+  return shown_.size() != before;
 }
 
 std::optional<commit_item> global_view::take(bool always) {

@@ -51,10 +51,10 @@ class global_view {
   global_view(const view_declaration& view, const store& first_shard, const type_catalog& types, std::uint64_t new_build);
 
   causal_merge& sources() noexcept { return sources_; }
-  /// Applies about `limit` of the records that the sources can release. Returns whether there were any. Throws as projection::apply().
-  bool advance(std::size_t limit);
+  /// Call it with each record that is taken from the sources. Returns whether the view has shown it. Throws as projection::apply().
+  bool apply(const record_ptr& released);
   /// The changes since the last call, with the positions. Nothing if there are none worth a commit, unless `always`. They must be committed
-  /// before the next advance().
+  /// before the next apply().
   std::optional<commit_item> take(bool always);
 
  private:

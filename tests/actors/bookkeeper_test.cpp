@@ -8,7 +8,7 @@
 #include "core/queries/book_sums.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/maintenance/maintenance.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/support/damaged_store.hpp"
 
@@ -92,11 +92,13 @@ TEST_CASE(
   CHECK(status_of(n, "drinks") == "broken");
   CHECK(n.node().inspect("books").at("status") == "broken");
   CHECK(n.node().metrics().find("crema_books_broken{book=\"drinks\"} 1") != std::string::npos);
+  CHECK(testing::conditions_of(n) == "drink is stopped (critical): {\"books\":[\"drinks\"],\"messages\":1}\n");
 
   n.switch_context("drink", true);
   n.advance(milliseconds(100));
   CHECK(n.node().inspect("books").at("status") == "balanced");
   CHECK(n.node().metrics().find("crema_books_broken{book=\"drinks\"} 0") != std::string::npos);
+  CHECK(testing::conditions_of(n).empty());
 }
 
 TEST_CASE("books: given a crash before or after what was counted was written down, then the next start comes to the same") {

@@ -10,7 +10,7 @@
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "tests/actors/books.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/test_system.hpp"
 #include "tests/builds/box_office.hpp"
 
@@ -171,7 +171,7 @@ TEST_CASE("builds: while a view is built, the node is ready, the context's other
   CHECK(ordered->ok());
   CHECK(n.node().ready());
 
-  const auto builds = n.node().health().at("builds");
+  const auto builds = testing::health_of(n).at("builds");
   CHECK(builds.at("status") == "UP");
   const auto sales = builds.at("unfinished").at(0);
   CHECK((sales.at("name") == "sales" && sales.at("state") == "building" && sales.at("total") == old_orders + 1));
@@ -182,7 +182,7 @@ TEST_CASE("builds: while a view is built, the node is ready, the context's other
   CHECK_THAT(n.node().metrics(), Contains("crema_builds_unfinished 1\n") && Contains("crema_build_progress_ratio{name=\"sales\"} 0."));
 
   n.run_until_idle();
-  CHECK_FALSE(n.node().health().contains("builds"));
+  CHECK_FALSE(testing::health_of(n).contains("builds"));
   CHECK_THAT(n.node().metrics(), Contains("crema_builds_unfinished 0\n") && Contains("crema_build_progress_ratio{name=\"sales\"} 1\n"));
 }
 
@@ -210,7 +210,7 @@ TEST_CASE("builds: a view is rebuilt when its fields, its events or its version 
 TEST_CASE("builds: data of removed declarations are deleted without a trace") {
   const auto disk = data_of({.orders_by = search::by_price, .tickets_by_price = true, .sales = true});
   office n({}, disk);
-  CHECK(n.node().health().at("builds").at("unfinished").size() == 3);
+  CHECK(testing::health_of(n).at("builds").at("unfinished").size() == 3);
   n.finish();
   const auto never = data_of({});
   for (const auto t : {table::views, table::index, table::meta}) {
@@ -357,7 +357,7 @@ TEST_CASE("builds: given a projection that throws on an old event, then the view
       n.run_until_idle();
     }
     CHECK_THAT(n.list("sales").why().detail, Contains("10 of 11") && Contains("step failed"));
-    CHECK(n.node().health().at("builds").at("unfinished").at(0).at("state") == "failed");
+    CHECK(testing::health_of(n).at("builds").at("unfinished").at(0).at("state") == "failed");
     CHECK_THAT(overdue_duties(n), Contains("views/sales: "));
     CHECK_THAT(storage::to_text(n.verify()), Contains("FAULT: /sales is incomplete") && Contains("1 fault "));
     CHECK(n.check_finder("orders", "findBy", "price", std::int64_t{13}));

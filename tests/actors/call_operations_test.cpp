@@ -5,6 +5,7 @@
 #include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
+#include "tests/actors/health.hpp"
 
 using namespace crema;
 using namespace crema::testing::carrier;
@@ -27,9 +28,9 @@ struct operated_node : shipping_node {
   explicit operated_node(system_declaration system = shipping()) : shipping_node(with_slow_retries_and_faults(), std::move(system)) {}
 
   json calls() { return node().calls({}).at("calls"); }
-  json problems() { return node().health().at("services").at("problems"); }
+  json problems() { return testing::health_of(*this).at("services").value("problems", json::array()); }
   entry_id id_of(std::size_t row) { return entry_id::parse(calls().at(row).at("id").get<std::string>()).value(); }
-  json call_step() { return node().causal_tree(system().context_named("parcel").index, 1).at("steps").at(0).at("steps").at(0); }
+  json call_step() { return node().causal_tree(system().context_named("parcel").index, 1)->write().at("steps").at(0).at("steps").at(0); }
   void break_it(const json& fault) {
     REQUIRE(node().add_fault(fault));
     run_until_idle();
@@ -75,7 +76,7 @@ TEST_CASE("calls report: given a failing call, then it is listed with its key an
         json::array({{{"name", "carrier"}, {"state", "running"}, {"circuit", "CLOSED"}, {"waiting", 2}, {"oldestAgeMs", 5200}}}));
   CHECK_THAT(report.dump(), !Contains("personal"));
   CHECK(n.node().outbox({})["messages"].at(0)["to"] == "carrier");
-  CHECK(n.node().health()["notifications"]["failingReceivers"] == 0);
+  CHECK(testing::health_of(n)["notifications"]["failingReceivers"] == 0);
   CHECK_THAT(n.node().metrics(), Contains("crema_call_oldest_age_seconds{context=\"carrier\"} 5.2"));
 }
 
@@ -95,13 +96,14 @@ TEST_CASE("health: given a service that cannot be called, then health says why, 
   CHECK(n.problems().empty());
   SECTION("a missing setting") {
     n.carrier->missing = "carrier.apiKeyFile is not set";
-    CHECK(n.problems() == json::array({"carrier: calls wait: carrier.apiKeyFile is not set"}));
+    CHECK(n.problems() == json::array({"carrier cannot be called. Calls wait: carrier.apiKeyFile is not set."}));
     CHECK_THAT(n.node().metrics(), Contains("crema_service_misconfigured{context=\"carrier\"} 1"));
   }
   SECTION("refused credentials, until they are accepted") {
     n.carrier->answers = scripted_carrier::always(401);
     n.book_and_wait("a");
-    CHECK(n.problems() == json::array({"carrier: calls wait: the service refuses the credentials of carrier.apiKeyFile (wrong key)"}));
+    CHECK(n.problems() ==
+          json::array({"carrier cannot be called. Calls wait: the service refuses the credentials of carrier.apiKeyFile (wrong key)."}));
     n.carrier->answers = scripted_carrier::always(200);
     n.wait(2min);
     CHECK(n.problems().empty());
@@ -113,7 +115,7 @@ TEST_CASE("health: given a service that cannot be called, then health says why, 
       return n.problems();
     };
     for (const unsigned status : {422U, 200U, 422U, 402U, 422U}) CHECK(problems_after("a", status).empty());
-    CHECK(problems_after("a", 422) == json::array({"carrier: the service keeps refusing book_parcel: no contract"}));
+    CHECK(problems_after("a", 422) == json::array({"carrier keeps refusing calls. The service keeps refusing book_parcel: no contract"}));
     CHECK_THAT(n.node().metrics(), Contains("crema_service_refusing{context=\"carrier\"} 1"));
     CHECK(problems_after("read", 200).size() == 1);
     CHECK(problems_after("a", 200).empty());
@@ -128,7 +130,7 @@ TEST_CASE("health: given a service that cannot be called, then health says why, 
     CHECK(n.calls().at(1)["state"] == "in transit");
     CHECK_THAT(n.node().metrics(), Contains("crema_service_paused{context=\"carrier\"} 1"));
   }
-  CHECK(n.node().health()["services"]["status"] == (n.problems().empty() ? "UP" : "DEGRADED"));
+  CHECK(testing::health_of(n)["services"]["status"] == (n.problems().empty() ? "UP" : "DEGRADED"));
   CHECK(n.node().ready());
 }
 
@@ -148,7 +150,7 @@ TEST_CASE("reports: given contexts that the settings do not use, then they are l
   operated_node n(std::move(system));
   n.carrier->missing = "carrier.apiKeyFile is not set";
   const auto everything = [&] {
-    auto all = n.node().health().dump() + n.node().calls({}).dump();
+    auto all = testing::health_of(n).dump() + n.node().calls({}).dump();
     for (const auto* report : {"contexts", "supervisors", "circuitbreakers"}) all += n.node().inspect(report).dump();
     return all;
   };
@@ -276,7 +278,7 @@ TEST_CASE("dead letters: given a result or a webhook that the decider rejects, t
   webhook.command = value::of(noting("delivered", {"it"}));
   (void)n.send(webhook);
   n.wait(100ms, 10ms);
-  const auto last = n.node().causal_tree(0, 1).at("steps").back();
+  const auto last = n.node().causal_tree(0, 1)->write().at("steps").back();
   CHECK(last["cause"] == "webhook");
   CHECK(last["aggregate"] == "parcel/1");
   CHECK(last["events"] == json::array({"ResultNoted"}));
@@ -301,7 +303,7 @@ TEST_CASE("causal tree: given a call that failed once and was then looked up, th
   CHECK(result["cause"] == "result");
   CHECK(result["aggregate"] == "parcel/1");
   CHECK(result["events"] == json::array({"ResultNoted"}));
-  CHECK(n.node().causal_tree(0, 1)["steps"].size() == 1);
+  CHECK(n.node().causal_tree(0, 1)->write()["steps"].size() == 1);
 }
 
 TEST_CASE("service faults: given a lost request or response, then the attempt times out, and may have been sent") {

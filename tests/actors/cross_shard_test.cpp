@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "storage/tables/global_view.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 #include "tests/support/warehouse.hpp"
 
@@ -73,7 +73,7 @@ TEST_CASE("across shards: an order takes stock in three shards, and its trace an
   w.wait(1s);
   w.check_whole_or_nothing();
 
-  const auto tree = w[0].node().causal_tree(0, answer->answer->resource.id);
+  const auto tree = w[0].node().causal_tree(0, answer->answer->resource.id)->write();
   std::multiset<int> shards;
   for (const auto& step : tree["steps"][0]["steps"])
     if (step["cause"] == "ask") shards.insert(step["shard"].get<int>());
@@ -103,7 +103,7 @@ TEST_CASE("across shards: given a silent shard, then its asks are refused at onc
   CHECK_THAT(second->answer->refused->detail, Contains("Shard 1 does not answer"));
   CHECK(other->ok());
   CHECK(w.reported().largest == 5);
-  const auto health = w[0].node().health();
+  const auto health = testing::health_of(w[0]);
   CHECK(health["asks"]["openCircuits"] == json{1});
   CHECK(health["duties"]["details"]["views/reports"]["lastError"] == "Shard 1 does not answer.");
 

@@ -4,6 +4,7 @@
 #include "core/messages/completion.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/books.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::dead_letters_test {
@@ -91,7 +92,7 @@ TEST_CASE("dead letters: a timer that its rule rejects is kept, and the trace sh
   REQUIRE_FALSE(n.ask("account", id, remind_later{300, "renew"}).refused);
   n.check_keeps_until_mended("ring");
   CHECK(n.row<account>("account", id)->tags == "open,(renew),renew,");
-  CHECK_THAT(n.node().causal_tree(n.system().context_named("account").index, id).dump(), Catch::Contains("deadLetter"));
+  CHECK_THAT(n.node().causal_tree(n.system().context_named("account").index, id)->write().dump(), Catch::Contains("deadLetter"));
 }
 
 TEST_CASE("dead letters: many are replayed in order and up to the limit, for which skipped ones do not count") {
@@ -104,6 +105,8 @@ TEST_CASE("dead letters: many are replayed in order and up to the limit, for whi
   n.advance(milliseconds(2000));
   const auto id = n.ask("account", {}, deposit{1, "a"}).resource.id;
   for (const auto* tag : {"b", "c"}) (void)n.ask("account", id, deposit{1, tag});
+  const std::string of_request = "account has failed on requests (info): {\"messages\":1}\n";
+  CHECK(testing::conditions_of(n) == "shadow could not handle messages (warning): {\"messages\":3}\n" + of_request);
   is_rule_mended = true;
   for (const bool is_dry_run : {true, false}) {
     const auto outcome = change_backlog(n, {backlog::dead_letters, backlog_action::retry, {}, is_dry_run});
@@ -111,7 +114,11 @@ TEST_CASE("dead letters: many are replayed in order and up to the limit, for whi
     CHECK_THAT(outcome.entries.at(0).refused.value().detail, Catch::Contains("without an Idempotency-Key"));
   }
   CHECK(change_backlog(n, {backlog::dead_letters, backlog_action::retry}).done == 1);
+  CHECK(testing::conditions_of(n) == of_request);
   CHECK(n.row<shadow>("shadow", id)->tags == "a,b,c,");
+  n.crash();
+  n.run_until_idle();
+  CHECK(testing::conditions_of(n) == of_request);
 }
 
 TEST_CASE("dead letters: the outcome of a drop is unknown if the node stops before its commit") {
@@ -162,7 +169,7 @@ TEST_CASE("dead letters: given a request, when it is replayed, then it is carrie
   CHECK(again.replayed);
   CHECK(n.row<account>("account", again.resource.id)->balance == 7);
   CHECK(n.rows_in(storage::table::state) == 2);  // the account and its shadow
-  const auto tree = n.node().causal_tree(n.system().context_named("account").index, again.resource.id).dump();
+  const auto tree = n.node().causal_tree(n.system().context_named("account").index, again.resource.id)->write().dump();
   CHECK(tree.find("Deposited") != std::string::npos);
   check_at_rest(n);
 }

@@ -6,6 +6,7 @@
 #include "actors/supervision/services.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::entity_test {
@@ -231,12 +232,12 @@ TEST_CASE(
   CHECK(beyond->answer->refused->detail.find("data.reserveBytes") != std::string::npos);
   CHECK_FALSE(n.node().ready());
   CHECK(n.node().live());
-  CHECK(n.node().health()["storage"]["status"] == "DOWN");
+  CHECK(testing::health_of(n)["storage"]["status"] == "DOWN");
   n.run_until_idle();
   CHECK(under_way->ok());
   plan->set_space_available(true);
   CHECK(n.node().ready());
-  CHECK(n.node().health()["storage"]["status"] == "UP");
+  CHECK(testing::health_of(n)["storage"]["status"] == "UP");
   CHECK_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   check_accounts(n);
   check_at_rest(n);

@@ -6,7 +6,7 @@
 #include "core/messages/customer_principal.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/kv/logged/purger.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::erasure_test {

@@ -84,7 +84,7 @@ TEST_CASE("expired snapshot: given a query that takes too long, then its caller 
     return rejection{};
   };
   for (const auto& why : {refusal_of([&] { (void)n.node().get(accounts, 1); }), refusal_of([&] { (void)n.node().list(accounts, {}); }),
-                          refusal_of([&] { (void)n.node().causal_tree(0, 1); })}) {
+                          refusal_of([&] { (void)n.node().causal_tree(0, 1)->write(); })}) {
     CHECK(why.kind == rejection_kind::overloaded);
     CHECK(why.detail == "it took too long; ask again.");
     CHECK(why.retry_after_ms > 0);

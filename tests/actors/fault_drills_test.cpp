@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/supervision/services.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::fault_drills_test {
@@ -402,7 +403,7 @@ TEST_CASE(
   CHECK(rang(",first,") == 1);
   REQUIRE_FALSE(n.ask("account", 1, remind_later{100'000, "second"}).refused);
   CHECK(n.shared().time.jumped_ms() > 0);
-  CHECK(n.node().health()["clock"]["jumps"] == 1);
+  CHECK(testing::health_of(n)["clock"]["jumps"] == 1);
   CHECK(fired(n, id) == 1);
   heal(n);
   until(101'000);
@@ -414,7 +415,7 @@ TEST_CASE(
   // A timestamp in the future does not affect later records.
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "today"}).refused);
   CHECK(n.shared().records.last() == n.clock().wall());
-  CHECK_FALSE(n.node().health()["clock"].contains("recordsAheadMs"));
+  CHECK_FALSE(testing::health_of(n)["clock"].contains("recordsAheadMs"));
   check_at_rest(n);
 }
 
@@ -427,7 +428,7 @@ TEST_CASE("faults: given a wall clock that is wrong for a while, then a timer th
   n.advance(milliseconds(20'000));
   heal(n);
   n.advance(milliseconds(began + 99'000 - n.clock().steady_ms()));
-  CHECK(n.node().health()["clock"]["jumps"] == 2);
+  CHECK(testing::health_of(n)["clock"]["jumps"] == 2);
   CHECK(times(n.row<account>("account", 1)->tags, ",due,") == 0);
   n.advance(milliseconds(2'000));
   CHECK(times(n.row<account>("account", 1)->tags, ",due,") == 1);

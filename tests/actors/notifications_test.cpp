@@ -6,6 +6,7 @@
 
 #include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/scenarios.hpp"
 
 namespace crema::notifications_test {
@@ -68,14 +69,15 @@ TEST_CASE("notifications: given more unavailable receivers than slots, then all 
   tell(n, "bad", 0, 10);
   tell(n, "good", 0, 5);
   CHECK(told(n) == std::vector<std::string>{"good0", "good1", "good2", "good3", "good4"});
-  CHECK(n.node().health()["notifications"]["failingReceivers"] == 10);
+  CHECK(testing::health_of(n)["notifications"]["failingReceivers"] == 10);
+  CHECK_THAT(testing::conditions_of(n), Catch::StartsWith("desk cannot deliver notifications (warning)"));
   n.advance(milliseconds(300));
   tell(n, "good", 5, 6);
   CHECK(told(n).back() == "good5");
   n.sink->answers = nullptr;
   n.advance(milliseconds(1000));
   CHECK(told(n).size() == 16);
-  CHECK(n.node().health()["notifications"]["failingReceivers"] == 0);
+  CHECK(testing::health_of(n)["notifications"]["failingReceivers"] == 0);
   check_at_rest(n);
 }
 
@@ -197,8 +199,8 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
   n.run_until_idle();
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 4);
-  CHECK(n.node().health()["outbox"]["status"] == "DOWN");
-  CHECK(n.node().health()["outbox"]["full"] == nlohmann::json{"desk"});
+  CHECK(testing::health_of(n)["outbox"]["status"] == "DEGRADED");
+  CHECK(testing::health_of(n)["outbox"]["full"] == nlohmann::json{"desk"});
   const auto refused = n.ask("account", {}, deposit{1, "to bad9: hello"});
   REQUIRE(refused.refused);
   CHECK(refused.refused->kind == rejection_kind::overloaded);
@@ -206,7 +208,7 @@ TEST_CASE("limits: given a full outbox, then only what would add to it is refuse
   CHECK_FALSE(n.ask("account", 1, transfer{1, "t", "l"}).refused);
   n.sink->failures_left = 0;
   n.advance(milliseconds(300));
-  CHECK(n.node().health()["outbox"]["status"] == "UP");
+  CHECK(testing::health_of(n)["outbox"]["status"] == "UP");
   CHECK_FALSE(n.ask("account", {}, deposit{1, "to good: hello"}).refused);
   check_at_rest(n);
 }
@@ -316,7 +318,7 @@ TEST_CASE(
     for (const auto& l : n.sink->delivered)
       if (l.to == "ann") CHECK(std::exchange(last[l.text.substr(0, l.text.size() - 1)], l.text) < l.text);
     CHECK(n.sink->delivered.size() + n.node().dead_letters({}).size() == 33);
-    CHECK(n.node().health()["notifications"]["waitingForRetry"] == 0);
+    CHECK(testing::health_of(n)["notifications"]["waitingForRetry"] == 0);
     check_at_rest(n);
   }
 }

@@ -6,6 +6,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/tables/history.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 #include "tests/support/theater.hpp"
 
@@ -152,7 +153,7 @@ TEST_CASE("recovery: given lost orders, then their numbers are not used again, a
   const auto early = c.send_order();
   c.run_until_idle();
   CHECK_THAT(early->answer.value().refused.value().detail, Catch::Contains("waits for the microservice 'drink'"));
-  CHECK(orders.node().health().at("recovery").at("waitsFor") == nlohmann::json::array({"the microservice 'drink'"}));
+  CHECK(testing::health_of(orders).at("recovery").at("waitsFor") == nlohmann::json::array({"the microservice 'drink'"}));
 
   c.intercepts = nullptr;
   c.wait(2s);

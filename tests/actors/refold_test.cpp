@@ -8,6 +8,7 @@
 #include "testkit/rng.hpp"
 #include "tests/actors/books.hpp"
 #include "tests/actors/club.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::club::refold_test {
@@ -60,7 +61,7 @@ TEST_CASE("refold: given a new version, then rows are right at each commit, list
     CHECK(n.points_of(comes_back) == 30);
     CHECK(n.points_of(members) == 80);
     CHECK_THAT(n.list().why().detail, Contains("/members is being built") && Contains("rows"));
-    CHECK(n.node().health()["builds"]["unfinished"][0]["name"] == "members");
+    CHECK(testing::health_of(n)["builds"]["unfinished"][0]["name"] == "members");
     testing::check_disk(n);
     if (commits % 10 == 3) n.crash();
     n.run_actors();
@@ -70,7 +71,7 @@ TEST_CASE("refold: given a new version, then rows are right at each commit, list
   n.advance(50ms);
   CHECK(n.list()->total == members - 1);
   CHECK(n.node().find({false, 0}, n.system().contexts[0].resource->finders[0], {std::int64_t{30}}, {})->rows.size() == 2);
-  CHECK_FALSE(n.node().health().contains("states"));
+  CHECK_FALSE(testing::health_of(n).contains("states"));
   testing::check_at_rest(n);
 }
 
@@ -101,7 +102,7 @@ TEST_CASE("refold: given an evolve that throws, then only that aggregate and the
   {
     club_node n(second, old);
     n.advance(50ms);
-    CHECK(n.node().health()["builds"]["status"] == "DOWN");
+    CHECK(testing::health_of(n)["duties"]["status"] == "DEGRADED");
     CHECK_THROWS_AS(n.points_of(members), query_rejected);
     CHECK(n.ask("member", 7, spend{1}).resource.row.as<member>()->points == 71);
     CHECK(old->read()->get(storage::table::state, storage::row_key(n.system().contexts[0].resource->id, comes_back)));  // a later row
@@ -139,10 +140,10 @@ TEST_CASE("refold: given a copy of reference data from a shard with the old vers
 TEST_CASE("scrub: given a changed evolve with the same version, then health names the context and the fix") {
   club_node n({.counts_amounts = true}, old_data(1));
   n.advance(100ms);
-  const auto states = n.node().health().at("states");
-  CHECK(states["status"] == "DOWN");
+  const auto states = testing::health_of(n).at("states");
+  CHECK(states["status"] == "DEGRADED");
   CHECK_THAT(states["problems"][0].get<std::string>(),
-             Contains("7 of 8 checked states of 'member'") && Contains("member/1") && Contains(".version(2)"));
+             Contains("States of member") && Contains("7 of 8 checked states") && Contains("member/1") && Contains(".version(2)"));
 }
 
 TEST_CASE("check-upgrade: given changed functions, then it has counts and examples, and passes only with new versions") {

@@ -4,7 +4,7 @@
 
 #include "core/encoding/json.hpp"
 #include "storage/layout/schedule_marks.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::schedules_test {
@@ -227,6 +227,17 @@ TEST_CASE("duties: work that a schedule begins is overdue an hour after a due ti
   CHECK((overdue_duties(n[0]).empty() && books()["status"] == "balanced" && books()["books"][0]["comparedUntil"] == to_iso_text(until)));
   n.pass(10min);
   CHECK((overdue_duties(n[0]) == "hourly: no ink\n" && books()["status"] == "pending"));
+}
+
+TEST_CASE("duties: work that has never succeeded is overdue an hour after its first due time") {
+  system_builder s("diaries");
+  s.context<diary>("diary", "diary", "diaries").handles<write_down>().records<written>();
+  s.schedule<write_down>("hourly", "0 * * * *", entry_for).at(1).progress_from<diary>([](const diary&) { return work_progress{}; });
+  diaries n(std::move(s).build());
+  n.pass(60min);
+  CHECK(overdue_duties(n[0]).empty());
+  n.pass(65min);
+  CHECK(overdue_duties(n[0]) == "hourly: \n");
 }
 
 }  // namespace crema::schedules_test

@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "storage/store.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
 
@@ -44,7 +44,7 @@ struct scrubbed_node : stepped_node {
     s.scrub_bytes_per_s = pace;
     return s;
   }
-  std::uint64_t damaged() { return node().health()["storage"]["damagedValues"].get<std::uint64_t>(); }
+  std::uint64_t damaged() { return testing::health_of(*this)["storage"]["damagedValues"].get<std::uint64_t>(); }
   bool shows(const std::string& line) { return node().metrics().find("\n" + line + "\n") != std::string::npos; }
 };
 
@@ -80,7 +80,7 @@ TEST_CASE("scrub: given damaged values, then health and metrics say how many, an
   n.advance(milliseconds(200));
   CHECK(n.damaged() == 3);
   CHECK(n.shows("crema_damaged_values 3"));
-  CHECK(n.node().health()["storage"]["status"] == "UP");
+  CHECK(testing::conditions_of(n) == "This node has damaged data (critical): null\n");
   CHECK(n.node().ready());
   CHECK_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
 

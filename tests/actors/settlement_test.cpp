@@ -9,6 +9,7 @@
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/lost_records.hpp"
 #include "storage/tables/open_items.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::settlement_test {
@@ -103,7 +104,7 @@ TEST_CASE("settlement: given items that are written off, then all is green, also
   const auto first = c.open_item(c.place()), second = c.open_item(c.place());
   const auto last = c.size() - 1;
   CHECK_FALSE(c.is_balanced());
-  CHECK(c[last].node().health().at("losses").at("status") == "DEGRADED");
+  CHECK(testing::health_of(c[last]).at("losses").at("status") == "DEGRADED");
   const auto faults = storage::verify(*c[last].disk(), c[last].system(), [](const std::string&, std::uint64_t) {}).faults;
   REQUIRE(faults.size() == 1);
   CHECK_THAT(faults[0], Catch::Contains("losses list"));
@@ -112,7 +113,7 @@ TEST_CASE("settlement: given items that are written off, then all is green, also
   CHECK(c.listed("open").size() == 1);
   CHECK_FALSE(c.is_balanced());
   CHECK(*c.settle({{}, true, "lost", "kim"}) == json{{"settled", json::array({second})}, {"complete", true}});
-  CHECK_FALSE(c[last].node().health().contains("losses"));
+  CHECK_FALSE(testing::health_of(c[last]).contains("losses"));
   c.crash();
   CHECK(c.is_balanced());
   c.verify();

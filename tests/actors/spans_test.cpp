@@ -8,8 +8,10 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/drink.hpp"
 #include "behaviors/cafeteria/order.hpp"
+#include "core/base/telemetry/span_excerpt.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/scenarios.hpp"
+#include "tests/actors/stepped_shards.hpp"
 
 namespace crema::spans_test {
 
@@ -140,9 +142,50 @@ struct faulty_cafe : traced_node {
     REQUIRE(answer->done());
     return answer->ok();
   }
-  json conversations(std::uint64_t order = 1) { return node().causal_tree(system().context_named("order").index, order).at("steps"); }
+  json conversations(std::uint64_t order = 1) {
+    return node().causal_tree(system().context_named("order").index, order)->write().at("steps");
+  }
 
   std::uint8_t orders = 0;
+};
+
+// Each microservice has a ring of its own.
+struct split_cafe : stepped_shards {
+  split_cafe() : stepped_shards(cafeteria::cafeteria(), faulty_cafe::with_faults({}), {1, true}) { wait(milliseconds(1000)); }
+
+  std::uint16_t index_of(std::string_view context) { return (*this)[0].system().context_named(context).index; }
+  void inject(const std::string& context, const char* kind) {
+    REQUIRE(shard_of(context).node().add_fault({{"target", context}, {"kind", kind}, {"count", 1}}));
+  }
+  bool order(const trace_context& t) {
+    command_request r;
+    r.command = value::of(cafeteria::place_order{"01012345679", "coffee", 2, 1000});
+    r.context = index_of("order");
+    r.trace = t;
+    const auto answer = shard_of("order").send(std::move(r));
+    wait(milliseconds(2500));
+    REQUIRE(answer->done());
+    return answer->ok();
+  }
+  std::vector<span> spans(const trace_context& t) {
+    std::vector<span> all;
+    for (shard_id s = 0; s < size(); ++s)
+      for (auto& found : (*this)[s].shared().traces.recent(1000, trace_id_text(t))) all.push_back(std::move(found));
+    return all;
+  }
+  /// The first conversation of an aggregate, with the spans of all microservices but `silent`.
+  json conversation(std::string_view context, std::uint64_t id, std::string_view silent = {}) {
+    auto& home = shard_of(context);
+    const auto draft = home.node().causal_tree(index_of(context), id);
+    std::vector<telemetry::span_excerpt> answers;
+    do {
+      answers.clear();
+      for (shard_id s = 0; s < size(); ++s)
+        if (auto& other = (*this)[s]; &other != &home && (silent.empty() || &other != &shard_of(silent)))
+          answers.push_back(other.shared().traces.excerpt(draft->wanted()));
+    } while (draft->take(answers));
+    return draft->write().at("steps").at(0);
+  }
 };
 
 }  // namespace
@@ -194,7 +237,7 @@ TEST_CASE("spans: given the cancel of an order, then the spans of drink, payment
   check_child(one(all, "notify", "notification", "customercenter"), order);
 
   // The causal tree takes its times from the spans.
-  const auto tree = n.node().causal_tree(0, 1);
+  const auto tree = n.node().causal_tree(0, 1)->write();
   CHECK(tree["steps"][1]["spanId"].is_string());
   CHECK(tree["steps"][1].contains("committedMs"));
 }
@@ -246,7 +289,7 @@ TEST_CASE("spans: given a message whose handler throws twice, then the attempts 
   const auto all = n.spans(request);
   CHECK(std::ranges::count_if(all, [](const span& s) { return s.kind == "handle" && s.failed; }) == 2);
   CHECK(std::count_if(all.begin(), all.end(), [](const span& s) { return s.kind == "wait" && s.where == "shadow"; }) == 1);
-  CHECK(marks_in(n.node().causal_tree(0, 1)["steps"]) == "account/1\n  shadow/1: 2 crash, 2 restart, 2 redelivery\n  desk/1\n");
+  CHECK(marks_in(n.node().causal_tree(0, 1)->write()["steps"]) == "account/1\n  shadow/1: 2 crash, 2 restart, 2 redelivery\n  desk/1\n");
 }
 
 TEST_CASE("spans: given a notification that needs retries, then each attempt has a span") {
@@ -259,7 +302,7 @@ TEST_CASE("spans: given a notification that needs retries, then each attempt has
   const auto all = n.spans(request);
   CHECK(std::count_if(all.begin(), all.end(), [](const span& s) { return s.kind == "notify"; }) == 3);
   CHECK(count_failed(all) == 2);
-  CHECK(n.node().causal_tree(0, 1)["steps"][0]["steps"][1]["failedTries"] == 2);
+  CHECK(n.node().causal_tree(0, 1)->write()["steps"][0]["steps"][1]["failedTries"] == 2);
 }
 
 TEST_CASE("marks: given crashes and a dropped message, sampled or not, then each is marked at its own step") {
@@ -296,7 +339,7 @@ TEST_CASE("marks: given a dead letter that is replayed, then each of the two ste
   n.advance(milliseconds(3000));
   resolve_dead_letter(n.node(), n.node().dead_letters({}).at(0).at("id").get<std::uint64_t>(), true, [](const auto&) {});
   n.advance(milliseconds(3000));
-  CHECK(marks_in(n.node().causal_tree(0, 1)["steps"]) ==
+  CHECK(marks_in(n.node().causal_tree(0, 1)->write()["steps"]) ==
         "account/1\n  shadow/1: 5 crash, 4 restart, 4 redelivery\n    shadow/1: 1 crash, 1 restart, 1 redelivery\n  desk/1\n");
 }
 
@@ -316,7 +359,7 @@ TEST_CASE("marks: given an order that is refused and has no record, then its tre
     n.switch_context("sale", false);
     REQUIRE_FALSE(n.order(false));
     CHECK(marks_in(n.conversations()) == "order/1 refused: 1 refusal\n  payment/1 refused: 1 refusal\n    sale refused: 1 refusal\n");
-    const auto of_payment = n.node().causal_tree(n.system().context_named("payment").index, 1)["steps"];
+    const auto of_payment = n.node().causal_tree(n.system().context_named("payment").index, 1)->write()["steps"];
     CHECK(marks_in(of_payment) == "payment/1 refused: 1 refusal\n  sale refused: 1 refusal\n");
     CHECK(of_payment[0]["cause"] == "ask");
     CHECK_THAT(of_payment[0]["marks"][0]["note"].get<std::string>(), Catch::Contains("'sale' is stopped"));
@@ -382,6 +425,63 @@ TEST_CASE("marks: they outlast healthy traffic, and the tree says when they may 
   n.advance(milliseconds(2500));
   REQUIRE(n.order(false));
   CHECK(n.conversations(n.orders)[0]["marksComplete"] == true);
+}
+
+TEST_CASE("spans: given microservices, then each ask is served, each commit that the order waits for has a span, and so has each view") {
+  split_cafe n;
+  const auto request = trace_of_request(1);
+  REQUIRE(n.order(request));
+  const auto all = n.spans(request);
+  for (const auto& [command, context, event] :
+       {std::array{"approve_payment", "payment", "PaymentApproved"}, std::array{"count_sale", "sale", "SaleCounted"}}) {
+    const auto &served = one(all, "serve", command, context), &handled = one(all, "handle", command, context);
+    check_inside(served, one(all, "ask", command, context));
+    check_inside(handled, served);
+    std::multiset<std::string> commits;
+    for (const auto& s : all)
+      if (s.kind == "commit" && s.parent == handled.context.span_id && s.what == event && s.where == context) commits.insert(s.note);
+    CHECK(commits == std::multiset<std::string>{"", "pending step"});
+    const auto shows_it = [&](const span& s) { return s.kind == "view" && s.parent == handled.context.span_id; };
+    CHECK(std::ranges::any_of(all, shows_it));
+  }
+  check_child(one(all, "commit", "place_order", "order"), one(all, "handle", "place_order", "order"));
+
+  const auto unsampled = trace_of_request(2, false);
+  REQUIRE(n.order(unsampled));
+  CHECK(n.spans(unsampled).empty());
+}
+
+TEST_CASE("marks: given microservices, then a tree has the marks of all, and lacks some only without a node that ran one of its steps") {
+  split_cafe n;
+  for (const auto* const context : {"payment", "drink"}) n.inject(context, "crash");
+  REQUIRE(n.order(trace_of_request(1, GENERATE(true, false))));
+  const auto whole = n.conversation("order", 1);
+  CHECK(marks_in(json::array({whole})) == R"(order/1
+  payment/1: 1 crash, 1 restart, 1 redelivery
+    sale/1
+    drink/1: 1 crash, 1 restart, 1 redelivery
+  customercenter/1
+)");
+  CHECK(whole["marksComplete"] == true);
+  for (const auto* const silent : {"payment", "sale", "drink"}) CHECK(n.conversation("order", 1, silent)["marksComplete"] == false);
+
+  n.shard_of("drink").crash();
+  n.wait(milliseconds(1000));
+  CHECK(n.conversation("order", 1)["marksComplete"] == false);
+  REQUIRE(n.order(trace_of_request(2)));
+  CHECK(n.conversation("order", 2)["marksComplete"] == true);
+}
+
+TEST_CASE("marks: given microservices and a refused ask, then its receiver's tree finds the trace at the asker") {
+  split_cafe n;
+  n.inject("payment", "full");
+  REQUIRE_FALSE(n.order(trace_of_request(1, false)));
+  const auto refused = n.conversation("payment", 1);
+  CHECK(marks_in(json::array({refused})) == "payment/1 refused: 1 fault, 1 refusal\n");
+  CHECK(refused["marksComplete"] == true);
+  CHECK(marks_in(json::array({n.conversation("order", 1)})) == "order/1 refused: 1 refusal\n  payment/1 refused: 1 fault, 1 refusal\n");
+  CHECK(n.conversation("order", 1, "payment")["marksComplete"] == false);
+  CHECK(n.conversation("order", 1, "drink")["marksComplete"] == true);
 }
 
 }  // namespace crema::spans_test

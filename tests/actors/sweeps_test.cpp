@@ -3,7 +3,7 @@
 
 #include "actors/supervision/services.hpp"
 #include "storage/tables/build_state.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::sweeps_test {

@@ -17,6 +17,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "behaviors/cafeteria/sale.hpp"
 #include "core/base/process/watchdog.hpp"
+#include "core/queries/health_report.hpp"
 #include "storage/maintenance/maintenance.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "testkit/rules/map_rows.hpp"
@@ -257,7 +258,7 @@ TEST_CASE("threads: given a database that fails intermittently, while people ord
       for (int i = 0; i < 100; ++i) (void)n.ask("order", {}, place_order{"0" + std::to_string(t), "coffee", 1, 10});
     });
   for (auto& c : customers) c.join();
-  running_node::until([&] { return n.all_settled() && n.node->health().at("viewCopy").value("behind", 1) == 0; });
+  running_node::until([&] { return n.all_settled() && n.node->health().details.at("viewCopy").value("behind", 1) == 0; });
   n.node->stop();
   CHECK(copy->committed().events == 800);  // ordered, paid, counted, and a drink to make
   std::int64_t sold = 0;

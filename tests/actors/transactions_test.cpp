@@ -410,7 +410,7 @@ TEST_CASE("transactions: of two chains that wait for each other, the younger run
   CHECK(b.settle() == (pay_each_other ? by_account{{1, 27}, {2, -27}} : by_account{{1, -3}, {2, -30}, {3, 21}, {4, 12}}));
   CHECK((outcome_of(younger) == "ok" && younger->answers == 1));
   CHECK(b.metric("crema_chain_repeats_total") == 1);
-  CHECK_THAT(b.home(2).node().causal_tree(0, 2).dump(), Contains(R"("kind":"repeat")"));
+  CHECK_THAT(b.home(2).node().causal_tree(0, 2)->write().dump(), Contains(R"("kind":"repeat")"));
 }
 
 TEST_CASE("transactions: a chain that makes an older one wait goes on, as long as it waits for no chain itself") {
@@ -773,7 +773,7 @@ TEST_CASE("transactions: the holds, the actors, the trace and a metric show who 
 
   CHECK(b.settle() == by_account{{2, 7}});
   CHECK(b.metric(R"(crema_conflicts_total{context="account"})") == 2);
-  CHECK_THAT(b.home(2).node().causal_tree(0, 2).dump(), Contains(R"("kind":"conflict")"));
+  CHECK_THAT(b.home(2).node().causal_tree(0, 2)->write().dump(), Contains(R"("kind":"conflict")"));
 }
 
 TEST_CASE("transactions: given a chain that runs again, then its trace shows an accepted ask of the first attempt as dropped") {
@@ -782,7 +782,7 @@ TEST_CASE("transactions: given a chain that runs again, then its trace shows an 
   (void)b.begin(1, changing(0, {change(3, 1), approval, approval, change(4, 1)}));
   (void)b.begin(2, changing(0, {change(4, 1), approval, change(3, 1)}));
   CHECK(b.settle() == by_account{{3, 2}, {4, 3}});
-  const auto ask = b.home(2).node().causal_tree(0, 2).at("steps").back().at("steps").at(0);
+  const auto ask = b.home(2).node().causal_tree(0, 2)->write().at("steps").back().at("steps").at(0);
   CHECK((ask.at("aggregate") == "account/4" && ask.at("state") == "dropped"));
 }
 

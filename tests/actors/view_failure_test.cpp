@@ -1,7 +1,7 @@
 // A view that cannot apply an event says so, and loses nothing. Its context and the other views go on.
 #include "actors/supervision/services.hpp"
 #include "tests/actors/books.hpp"
-#include "tests/actors/overdue_duties.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/test_system.hpp"
 
 namespace crema::view_failure_test {
@@ -19,14 +19,14 @@ TEST_CASE("views: given a view that throws for a while, then it is refused, and 
     n.advance(milliseconds(100));
     CHECK_THAT(n.node().list({true, 0}, {}).why().detail, Contains("/statements is incomplete"));
     CHECK_THROWS_AS(n.node().get({true, 0}, 1), query_rejected);
-    CHECK(n.node().health().at("builds").at("status") == "DOWN");
+    CHECK_THAT(testing::conditions_of(n), Contains("'views/statements' is overdue (critical)"));
     CHECK_THAT(overdue_duties(n), Contains("views/statements: ") && Contains("view:b"));
     CHECK(n.node().ready());
 
     always.heal();
     n.advance(milliseconds(7000));
     for (std::uint64_t id = 1; id <= 3 * round; ++id) CHECK(n.view_row<statement>(0, id).value().lines == 1);
-    CHECK_FALSE(n.node().health().contains("builds"));
+    CHECK_FALSE(testing::health_of(n).contains("builds"));
   }
   CHECK(n.shared().board.all().at("desk/projector").restarts == 0);
   check_at_rest(n);

@@ -70,8 +70,8 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
             assert node.get(path, headers={"Accept": "text/csv"}).status_code == 503
     assert node.get("/problems/being-built").ok
     assert "/sales is incomplete" in run("export", tmp_path / "tables", "--url", node.base, code=1, edition="sales,finder,throws")
-    assert node.get("/actuator/health").json()["status"] == "DOWN" and node.is_ready()
-    assert "builds: /sales: failed, 50 % (10 of 20)" in run("health", "--url", node.base, code=1)
+    assert node.get("/actuator/health").json()["status"] == "DEGRADED" and node.is_ready()
+    assert "The duty 'views/sales' is overdue" in run("health", "--url", node.base, code=1)
     assert "this price is not expected" in node.tail(200)
     assert len(answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["_embedded"]["orders"]) == 10
     order(node, 2500)

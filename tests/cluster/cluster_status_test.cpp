@@ -1,5 +1,6 @@
 // The cluster status that a node reports, including problems.
 #include "cluster/host/cluster_status.hpp"
+#include <crema/declaration.hpp>
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
@@ -32,7 +33,29 @@ cluster_view three_nodes() {
 
 strings problems(const cluster_view& v) { return show(v).at("problems"); }
 
+strings conditions(const cluster_view& v, bool is_down = false) {
+  auto found = conditions_of(v, system_declaration(), is_down);
+  name_node(found, v.node);
+  strings all;
+  for (const auto& c : without_symptoms(merge_conditions(found))) all.push_back(c.summary());
+  return all;
+}
+
 }  // namespace
+
+TEST_CASE("cluster status: conditions name a lost node, or only its microservice if that cannot go on") {
+  auto v = three_nodes();
+  CHECK(conditions(v).empty());
+  v.peer_connections["n3"].up = false;
+  CHECK(conditions(v) == strings{"n3 does not answer"});
+  v.agreement.leader = 0;
+  CHECK(conditions(v) == strings{"A leader is missing in the cluster", "n3 does not answer"});
+  v.placement.microservice = v.nodes["n3"].microservice = "drink";
+  CHECK(conditions(v) == strings{"drink is down"});
+  v.peer_connections["n3"].up = true;
+  CHECK(conditions(v) == strings{"A leader is missing in drink"});
+  CHECK(conditions(v, true) == strings{"drink is down"});
+}
 
 TEST_CASE("cluster status: a healthy cluster has a leader and no problems") {
   const auto shown = show(three_nodes());

@@ -53,7 +53,7 @@ struct hosted_node {
               const std::function<host_dependencies(host_dependencies)>& adjust = std::identity())
       : host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas))) {
     const auto forwarder = std::make_shared<command_forwarder>(no_system, time, seed, [](const std::string&, const std::string&) {});
-    const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, {}, {}, {}});
+    const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, [] { return std::string(); }, {}, {}});
     host.start({forwarder, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false})}, metrics);
   }
   host_dependencies parts(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,

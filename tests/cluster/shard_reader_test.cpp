@@ -67,7 +67,8 @@ struct three_readers {
                                                                   send,
                                                                   {.sort_rows_max = 10},
                                                                   directory.path / name,
-                                                                  time_limit});
+                                                                  time_limit,
+                                                                  [this] { return is_down; }});
   }
   ~three_readers() {
     for (auto& [name, n] : nodes) n.reader->stop();
@@ -104,7 +105,7 @@ struct three_readers {
   const tests::temporary_directory directory;
   hand_clock time;
   std::string leader = "leader";
-  bool loses = false, holds = false;
+  bool loses = false, holds = false, is_down = false;
   std::vector<std::function<void()>> under_way;  // each delivers one held message
   std::map<std::string, node> nodes;
 };
@@ -193,6 +194,17 @@ TEST_CASE("shard reader: a request succeeds until just before its time limit, an
   t.pass(1);
   CHECK(*earlier == "overloaded");
   CHECK(*later == "cup 1");
+}
+
+TEST_CASE("shard reader: a request in flight fails as soon as the microservice is down") {
+  three_readers t;
+  t.loses = true;
+  const auto asked = t.fetch(1);
+  t.pass(1);
+  CHECK(*asked == "waits");
+  t.is_down = true;
+  t.pass(1);
+  CHECK(*asked == "overloaded");
 }
 
 TEST_CASE("shard reader: a node whose replica is removed during a request does not report the row as missing") {

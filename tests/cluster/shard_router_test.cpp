@@ -1,6 +1,7 @@
 #include "cluster/facade/shard_router.hpp"
 
 #include <catch2/catch.hpp>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,35 @@ std::vector<std::uint64_t> ids(const page& p) {
 }
 
 using numbers = std::vector<std::uint64_t>;
+
+struct failing_shard : fake::facade {
+  failing_shard() {
+    on_events = [this](const event_query&) { REQUIRE(has_leader); };
+  }
+  other_nodes* others() const noexcept override { return &requests; }
+
+  bool has_leader = true;
+  hand_clock time;
+  mutable node_requests requests{{time, 1, "n1", [this] { return std::string(has_leader ? "n2" : ""); }, {}, {}}};
+};
+
+struct three_that_fail {
+  failing_shard shards[3];
+  shard_router whole{{{&shards[0], &shards[1], &shards[2]}, rows_max, 1}};
+
+  /// Returns the event's offset.
+  std::uint64_t record(std::size_t shard, std::uint64_t sequence) {
+    shards[shard].log.push_back({sequence, 0, 1, {}, {}, value::of(fake::cup_placed{"ann"})});
+    return sequence * 3 + shard;
+  }
+  numbers read(event_query& query) const {
+    const auto page = whole.events(query);
+    query.continue_after(page);
+    numbers offsets;
+    for (const auto& e : page.events) offsets.push_back(e.offset);
+    return offsets;
+  }
+};
 
 }  // namespace
 
@@ -113,7 +143,7 @@ TEST_CASE("shard router: an aggregate's stream ends with its own shard, and a la
   three t;
   t.tell(1, 5);
   event_query query{.context = 0, .id = 1};
-  CHECK(t.whole.stream_end(query) == 6 * 3 + 1);
+  CHECK(t.whole.stream_end(query).from == 6 * 3 + 1);
   query.trail = std::make_shared<event_cursor>();
   CHECK(t.whole.events(query).next == 1);
 }
@@ -194,7 +224,7 @@ TEST_CASE("shard router: events have one growing number, and none is told before
   const auto page = t.whole.events({});
   CHECK(page.next == 7);
   CHECK((page.at_end && page.waits));
-  CHECK(t.whole.stream_end({}) == 7);
+  CHECK(t.whole.stream_end({}) == event_position{7});
   CHECK(t.whole.next_offset() == 12);
   t.tell(2, 3);
   t.tell(1, 3);
@@ -207,7 +237,7 @@ TEST_CASE("shard router: events have one growing number, and none is told before
 TEST_CASE("shard router: given a shard that is more than a page ahead, then a reader waits for the others instead of polling") {
   three t;
   for (std::uint64_t sequence = 1; sequence <= 9; ++sequence) t.tell(0, sequence);
-  const auto page = t.whole.events({.from = t.whole.stream_end({}), .limit = 2});
+  const auto page = t.whole.events({.from = t.whole.stream_end({}).from, .limit = 2});
   CHECK(page.events.empty());
   CHECK(page.at_end);
   CHECK(page.waits);
@@ -231,6 +261,86 @@ TEST_CASE("shard router: a reader that is ahead of a shard misses none of its la
   t.tell(0, 9);
   CHECK(t.whole.events({.from = 27}).next < 27 + 3);
   CHECK(t.told({.from = 27}).empty());
+}
+
+TEST_CASE("shard router: given a shard without a leader, then a partial stream names it, goes on, and has its events when it returns") {
+  three_that_fail t;
+  for (std::size_t shard = 0; shard < 3; ++shard) t.record(shard, 1);
+  t.record(0, 4);
+  t.record(2, 4);
+  t.shards[1].has_leader = false;
+  shard_mask missing;
+  t.whole.await_available_shards({.is_stream = true}, [&](const result<shard_mask>& found) { missing = *found; });
+  CHECK(missing == 0b010);
+  CHECK(t.shards[1].awaited == 0);
+  CHECK_FALSE(t.shards[1].requests.is_unavailable());  // a list still waits for the failover
+
+  event_query query{.may_be_partial = true};
+  query.begin_at(t.whole.stream_end(query));
+  t.record(0, 5);
+  t.record(2, 5);
+  CHECK(t.whole.events(query).missing == 0b010);
+  CHECK(t.read(query) == numbers{15, 17});
+  CHECK(query.position() == event_position{18, {{1, 7}}});
+
+  t.shards[1].has_leader = true;
+  t.record(1, 2);
+  t.record(1, 6);
+  t.record(0, 6);
+  CHECK(t.whole.events(query).missing.none());
+  CHECK(t.read(query) == numbers{7, 18, 19});
+  CHECK(query.position() == event_position{20});
+}
+
+TEST_CASE("shard router: a partial stream has each event once and in its shard's order, whenever shards fail and readers resume") {
+  for (unsigned seed = 1; seed <= 300; ++seed) {
+    CAPTURE(seed);
+    std::mt19937 random(seed);
+    three_that_fail t;
+    std::array<numbers, 3> recorded, received;
+    const auto record = [&](std::size_t shard, std::uint64_t sequence) { recorded[shard].push_back(t.record(shard, sequence)); };
+    const auto change_a_shard = [&] {
+      const auto shard = random() % 3;
+      if (random() % 4 == 0)
+        t.shards[shard].has_leader = !t.shards[shard].has_leader;
+      else if (t.shards[shard].has_leader)
+        record(shard, t.shards[shard].next_offset() + random() % 3);
+    };
+    for (int i = 0; i < 10; ++i) change_a_shard();
+    event_query query{.limit = 1 + seed % 4, .scan_limit = 1 + seed % 7, .may_be_partial = true};
+    if (seed % 2 == 0) {
+      query.begin_at(t.whole.stream_end(query));
+      recorded = {};
+    }
+    auto after_last_event = query.position();
+    // The connection may break after any event. Returns whether the reader has all that it can get.
+    const auto read = [&](bool may_break) {
+      const auto page = t.whole.events(query);
+      query.continue_after(page);
+      for (const auto& e : page.events) {
+        received[e.offset % 3].push_back(e.offset);
+        after_last_event.advance(e.offset + 1, page.missing);
+        if (!may_break || random() % 4 != 0) continue;
+        query.begin_at(after_last_event);
+        query.trail.reset();
+        return false;
+      }
+      return page.at_end;
+    };
+    const auto check_running_shards = [&] {
+      const auto level = t.whole.next_offset() / 3;
+      for (std::size_t shard = 0; shard < 3; ++shard)
+        if (t.shards[shard].has_leader) record(shard, level);
+      while (!read(false)) {}
+      for (std::size_t shard = 0; shard < 3; ++shard)
+        if (t.shards[shard].has_leader) REQUIRE(received[shard] == recorded[shard]);
+    };
+    for (int i = 0; i < 150; ++i) random() % 3 == 0 ? (void)read(true) : change_a_shard();
+    check_running_shards();
+    for (auto& shard : t.shards) shard.has_leader = true;
+    check_running_shards();
+    CHECK(after_last_event.lagging.empty());
+  }
 }
 
 TEST_CASE("shard router: a command goes to its number's shard, and without a placement the same key always selects the same shard") {

@@ -10,6 +10,7 @@
 #include "behaviors/cafeteria/order.hpp"
 #include "cluster/member/member.hpp"
 #include "cluster/member/system_environment.hpp"
+#include "core/queries/health_report.hpp"
 #include "tests/cluster/small_store.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
 

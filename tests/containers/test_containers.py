@@ -1,6 +1,6 @@
 """The shipped Dockerfile and docker-compose.yml, run by podman. Debian images are built locally, as a registry may be unreachable.
 
-Debian has no Grafana and no Jaeger, so these are not run.
+Debian has no Grafana and no Jaeger. Grafana is not run, and a server that accepts every request stands in for Jaeger.
 """
 
 import json
@@ -27,6 +27,11 @@ COPY prometheus /bin/prometheus
 WORKDIR /prometheus
 ENTRYPOINT ["/bin/prometheus", "--config.file=/etc/prometheus/prometheus.yml"]
 """
+COLLECTOR = r"""FROM haproxy:2.6
+USER root
+RUN printf 'frontend otlp\n mode http\n bind :4318\n timeout client 1m\n option http-buffer-request\n http-request return status 200\n' > /otlp.cfg
+ENTRYPOINT ["haproxy", "-db", "-f", "/otlp.cfg"]
+"""
 
 SERVICES = yaml.safe_load((REPOSITORY / "docker-compose.yml").read_text())["services"]
 
@@ -34,7 +39,7 @@ SERVICES = yaml.safe_load((REPOSITORY / "docker-compose.yml").read_text())["serv
 class Containers(Podman):
     def __init__(self, directory):
         self.port, self.prometheus_port = free_port(), free_port()
-        super().__init__(directory, {"CREMA_PORT": str(self.port), "PROMETHEUS_PORT": str(self.prometheus_port)})
+        super().__init__(directory, {"CREMA_PORT": str(self.port), "PROMETHEUS_PORT": str(self.prometheus_port), "JAEGER_PORT": str(free_port())})
 
     def up(self, *services):
         """Starts these services and their dependencies. Debian's podman-compose does not support profiles."""
@@ -47,6 +52,7 @@ class Containers(Podman):
             pytest.skip(f"podman runs no container here: {tried.stderr[-500:]}")
         self.make_crema("crema")
         self.build("haproxy:2.6", HAPROXY)
+        self.build(SERVICES["jaeger"]["image"], COLLECTOR)
         shutil.copy(REPOSITORY / "build" / "tools" / "prometheus", self.directory)  # tests/tools/install.sh
         self.build(SERVICES["prometheus"]["image"], PROMETHEUS)
 
@@ -55,6 +61,14 @@ class Containers(Podman):
 
     def is_well(self, name):
         return self.attempt("podman", "exec", f"crema-test_{name}_1", "crema", "health").returncode == 0
+
+    def numbers(self, expression):
+        """Prometheus's result, by instance."""
+        try:
+            answer = requests.get(f"http://127.0.0.1:{self.prometheus_port}/api/v1/query", params={"query": expression}, timeout=10)
+            return answer.ok and {one["metric"]["instance"]: one["value"][1] for one in answer.json()["data"]["result"]}
+        except requests.ConnectionError:
+            return None
 
     def remove(self):
         for command in (["rm", "-af", "-t", "0"], ["network", "prune", "-f"], ["rmi", "-af"]):
@@ -89,19 +103,12 @@ def test_each_profile_stands_alone():
 
 
 def test_prometheus_finds_a_node_that_stands_alone(containers):
-    def numbers(expression):
-        try:
-            answer = requests.get(f"http://127.0.0.1:{containers.prometheus_port}/api/v1/query", params={"query": expression}, timeout=10)
-            return answer.ok and {one["metric"]["instance"]: one["value"][1] for one in answer.json()["data"]["result"]}
-        except requests.ConnectionError:
-            return None
-
     containers.up("crema", "prometheus")
     try:
         wait_until(lambda: containers.is_well("crema"), 30, "the node")
         assert requests.post(f"http://127.0.0.1:{containers.port}/orders", json=order_body("01012345678"), timeout=10).status_code == 201
         placed = 'crema_http_requests_total{route="/orders", status="201"}'
-        assert wait_until(lambda: numbers(placed), 30, "Prometheus has asked the node") == {"crema": "1"}
+        assert wait_until(lambda: containers.numbers(placed), 30, "Prometheus has asked the node") == {"crema": "1"}
     finally:
         for name in ("crema", "prometheus"):
             print(containers.attempt("podman", "logs", "--tail", "20", f"crema-test_{name}_1").stderr)
@@ -133,7 +140,7 @@ def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
     def crema(*arguments):
         return containers.run("podman", "exec", "crema-test_gateway_1", "crema", *arguments)
 
-    containers.up(*names)
+    containers.up(*names, "jaeger", "prometheus")
     try:
         wait_until(lambda: all(map(containers.is_well, names)), 90, "all containers", pause_s=0.5)
         placed = {one["name"]: one["nodes"] for one in json.loads(crema("cluster", "status", "--json"))["microservices"]}
@@ -142,6 +149,8 @@ def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
         crema("fault", "add", "payment", "--kind", "crash", "--count", "1")
         assert place().status_code == 201
         wait_until(lambda: "an injected fault fired" in containers.attempt("podman", "logs", "crema-test_payment_1").stderr, 20, "the crash", pause_s=0.5)
+        wait_until(lambda: set(containers.numbers('crema_spans_exported_total{job="crema"} > 0') or ()) == set(names), 60,
+                   "Prometheus knows that each process has exported spans", pause_s=0.5)
 
         containers.run("podman", "kill", "crema-test_drink_1")
         assert place().status_code == 201
@@ -149,9 +158,9 @@ def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
         containers.run("podman", "start", "crema-test_drink_1")
         wait_until(lambda: drinks() == 2, 60, "both drinks")
     finally:
-        for name in (*names, "certificates"):
+        for name in (*names, "certificates", "jaeger", "prometheus"):
             print(containers.attempt("podman", "logs", "--tail", "20", f"crema-test_{name}_1").stderr)
-        for name in (*names, "certificates"):
+        for name in (*names, "certificates", "jaeger", "prometheus"):
             containers.attempt("podman", "rm", "-f", "-t", "0", f"crema-test_{name}_1")
 
 

@@ -337,7 +337,7 @@ def test_operators_and_probes(serve, token):
     for path in ("/", "/openapi.json", "/profile", "/problems", "/actuator/health", "/actuator/health/readiness"):
         assert nobody.get(path).status_code == 200, path
     assert nobody.get("/ui/").status_code != 401  # the pages are public
-    for path in ("/actuator/prometheus", "/actuator/history", "/actuator/settings", "/actuator/traces", "/actuator/contexts", "/events", "/orders"):
+    for path in ("/actuator/prometheus", "/actuator/conditions", "/actuator/history", "/actuator/settings", "/actuator/traces", "/actuator/contexts", "/events", "/orders"):
         refused = nobody.get(path)
         assert refused.status_code == 401 and refused.headers["WWW-Authenticate"] == "Bearer", path
 
@@ -424,6 +424,9 @@ def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
         served.update(body=b"{}", asked=0)
         wait_until(lambda: served["asked"] >= 2, what="he is asked again")
         assert Caller(node, new).get("/orders").status_code == 200
+        wait_until(lambda: node.get("/actuator/health").json()["components"]["duties"]["status"] == "DEGRADED", what="overdue keys")
+        without_token = run("health", "--url", node.base)
+        assert without_token.returncode == 1 and "give an operator's --token" in without_token.stdout
         issuer.shutdown()
     node.restart()
     assert Caller(node, new).get("/orders").status_code == 200

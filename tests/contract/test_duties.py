@@ -20,7 +20,7 @@ def await_overdue(node, name, words):
     wait_until(lambda: duty(node, name)["status"] == "DEGRADED", max(left_s, 0) + 20, f"{name} to be overdue")
     said = run("health", "--url", node.base)
     assert said.returncode == 1 and said.stdout.startswith("DEGRADED")
-    assert any(f"'{name}' is overdue" in line and words in line for line in said.stdout.splitlines()), said.stdout
+    assert any(f"'{name}' is overdue" in entry and words in entry for entry in said.stdout.split("\n\n")), said.stdout
     wait_until(lambda: f'crema_duty_deadline_seconds{{duty="{name}"}} -' in node.get("/actuator/prometheus").text, what="the metric")
     assert [node.get(f"/actuator/health/{probe}").json()["status"] for probe in ("liveness", "readiness")] == ["UP", "UP"]
 

@@ -20,7 +20,7 @@ def test_a_flipped_bit_is_found_while_the_node_serves_what_is_whole(make_node):
     data.write_bytes(content.replace(in_row, in_row.replace(b"spoilt", b"spoilu")))
     node.start()
     storage = wait_until(lambda: damaged(node), SCRUB_DEADLINE_S, "damaged values in health")
-    assert storage["status"] == "UP"
+    assert storage["status"] == "DEGRADED"
     assert node.get("/actuator/health/readiness").status_code == 200
     assert node.get(f"/orders/{whole}").status_code == 200
     assert node.get(f"/orders/{spoilt}").status_code == 500

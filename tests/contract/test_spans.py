@@ -1,14 +1,13 @@
 """Spans over HTTP: incoming and outgoing traceparent, the request's span, retention, and export to a collector."""
 
-import http.server
-import json
 import re
-import threading
 
 import pytest
 
 from cluster import Cluster, answered, shards_led
+from collector import Collector
 from crema import id_of, nothing_under_way, order_body, place, run, set_status, wait_until
+from microservices import Microservices
 
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 CALLER = "00f067aa0ba902b7"
@@ -92,40 +91,6 @@ def test_sampling_is_a_share_of_the_requests(make_node):
     assert node.get("/actuator/traces").json()["spans"] == []
 
 
-class Collector:
-    """Records each POST, and responds with the next status. The last status repeats."""
-
-    def __init__(self, statuses):
-        self.statuses, self.posts, self.lock = list(statuses), [], threading.Lock()
-        outer = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                with outer.lock:
-                    status = outer.statuses[0] if len(outer.statuses) == 1 else outer.statuses.pop(0)
-                    outer.posts.append((self.path, self.headers["Content-Type"], status, body))
-                self.send_response(status)
-                self.send_header("Content-Length", "0")
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}/v1/traces"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
-    def spans(self):
-        with self.lock:
-            return [s for _, _, status, body in self.posts if status == 200
-                    for r in body["resourceSpans"] for s in r["scopeSpans"][0]["spans"]]
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
-
-
 @pytest.fixture
 def make_collector():
     made = []
@@ -186,6 +151,46 @@ def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collecto
         assert unknown.returncode == 1 and "trace.samplePercent" in unknown.stderr
     finally:
         cluster.end()
+
+
+def test_microservices_are_services_of_their_own_and_a_tree_has_the_marks_of_all(tmp_path, make_collector):
+    collector = make_collector([200])
+    system = Microservices(tmp_path, settings={"faults.enabled": "true", "http.managementToken": "drill", "trace.otlp.url": collector.url,
+                                               "trace.otlp.intervalMs": 20})
+    system.nodes["sale"].settings["trace.serviceName"] = "till"
+    try:
+        gateway = system.start().gateway
+        for target in ("payment", "drink"):
+            assert gateway.post("/actuator/faults", json={"target": target, "kind": "crash", "count": 1}, headers=gateway.as_manager).ok
+        assert place(gateway, headers={"traceparent": f"00-{TRACE}-{CALLER}-01"}) == 1
+
+        def exported():
+            return {s["spanId"]: s | {a["key"]: a["value"]["stringValue"] for a in r["resource"]["attributes"]}
+                    for *_, body in list(collector.posts) for r in body["resourceSpans"] for s in r["scopeSpans"][0]["spans"] if s["traceId"] == TRACE}
+
+        awaited = {("gateway", "POST /orders"), ("order", "commit place_order"), ("order", "ask approve_payment"), ("drink", "handle make_drink"),
+                   ("payment", "serve approve_payment"), ("payment", "commit PaymentApproved"), ("till", "serve count_sale"),
+                   ("till", "commit SaleCounted"), ("customercenter", "view Ordered")}
+        wait_until(lambda: awaited <= {(s["service.name"], s["name"]) for s in exported().values()}, what="the spans of six processes")
+        spans = exported()
+        assert {s["service.namespace"] for s in spans.values()} == {"cafeteria"}
+        client, server = 3, 2
+        served = [(spans[s["parentSpanId"]], s) for s in spans.values() if s["kind"] == server and s["parentSpanId"] != CALLER]
+        assert {(caller["service.name"], caller["kind"], s["service.name"]) for caller, s in served} == {("order", client, "payment"), ("payment", client, "till")}
+
+        def traced(node):
+            return run("trace", "order/1", "--url", node.base).stdout
+
+        wait_until(lambda: "DrinkOrdered" in traced(gateway), what="the drink")
+        gateway.kill9()  # it ran no step
+        for name in ("order", "sale"):
+            shown = traced(system.nodes[name])
+            assert shown.count("! crashed") == 2 and "may be missing" not in shown, shown
+        system.nodes["drink"].kill9()
+        shown = wait_until(lambda: traced(system.nodes["sale"]), what="a trace without drink")
+        assert shown.count("! crashed") == 1 and "Failures may be missing" in shown, shown
+    finally:
+        system.end()
 
 
 def test_what_is_left_reaches_the_collector_at_the_end(make_node, make_collector):

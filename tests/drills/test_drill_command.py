@@ -146,7 +146,7 @@ def test_a_killed_microservice_has_no_process_and_the_command_line_names_it(tmp_
             ("customercenter", "UP", "1"), ("drink", "UP", "2"), ("order", "UP", "3"), ("payment", "UP", "4"), ("sale", "DOWN", "5")], status
         assert re.search("^node +microservice +role", status, re.MULTILINE) and re.search("^drink +drink +leads", status, re.MULTILINE)
         health = run("health", "--url", url, "--token", token).stdout
-        assert health.startswith("DOWN\n  microservices DOWN: sale\n  microservices UP: customercenter, drink, order, payment\n"), health
+        assert health.startswith("DEGRADED\n\nsale is down  (critical, since "), health
 
 
 def first_failure(drill):

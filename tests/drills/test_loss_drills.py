@@ -17,7 +17,7 @@ def test_a_loss_is_written_off_and_that_survives_a_restore(tmp_path):
 
         assert open_items(gateway)[ids[0]]["lostBy"] == "the microservice 'payment'"
         assert all(name in losses("list").stdout for name in ids)
-        assert "crema losses list" in payment.get("/actuator/health").text
+        assert "crema losses list" in run("health", "--url", gateway.base).stdout
         back_up(gateway, tmp_path / "open")
         assert "crema losses list" in verify(tmp_path / "open").stdout
 

@@ -1,12 +1,13 @@
 """The cafeteria as five processes and a gateway: what the loss of each one costs, and a restore into microservices and back."""
 
+import json
 import threading
 
 import pytest
 import requests
 
 from cluster import back_up, place_with_key
-from crema import order_body, place, run, set_status, total, wait_until
+from crema import all_events, drink_of, order_body, place, run, set_status, total, wait_until
 from erasure import forget
 from microservices import Microservices
 from pending_order import SETTINGS as PATIENT
@@ -84,6 +85,64 @@ def test_a_stream_from_the_end_has_no_old_event_while_another_microservice_is_do
     number = place(door)
     for path in ("/events?context=order&from=end", f"/orders/{number}/events?from=end"):
         wait_until(lambda: (answer := door.get(path)).ok and "Ordered" not in answer.text, what=f"the end of {path}")
+
+
+def read_until(lines, is_last):
+    """The events and notices of an NDJSON stream, up to the first that satisfies `is_last`."""
+    read = []
+    while not (read and is_last(read[-1])):
+        read.append(json.loads(next(filter(None, lines))))
+    return read
+
+
+def test_a_partial_stream_goes_on_without_a_microservice_and_has_each_event_once(make_system):
+    system = make_system().start()
+    door, other, partial = system.gateway, system.nodes["sale"], {"Prefer": "partial"}
+    drink_of(door, place(door))
+    [shard] = next(m["shards"] for m in system.status(door)["microservices"] if m["name"] == "drink")
+
+    def follow(node, start):
+        return node.lines(f"/events?follow=true&from={start}", headers=partial)
+
+    def is_event(kind, number):
+        return lambda line: (line.get("eventType"), line.get("id")) == (kind, number)
+
+    def offsets(lines):
+        return sorted(line["offset"] for line in lines if "eventType" in line)
+
+    stays = follow(door, 0)
+    of_staying = read_until(stays, is_event("DrinkOrdered", 1))
+    kill(system, "drink")
+    of_staying += read_until(stays, lambda line: line.get("missingShards") == [shard])  # no commit wakes it
+    assert of_staying[-1]["detail"] == "The microservice 'drink' is unavailable."
+    for path, headers in (("/events", {}), ("/events?context=drink", partial), ("/drinks/1", {})):
+        refused = door.get(path, headers=headers)
+        assert (refused.status_code, refused.headers["Crema-Missing-Shards"]) == (503, str(shard))
+
+    before = offsets(of_staying)
+    end = door.get("/events?from=end", headers=partial).headers["Crema-From"]
+    assert place(door) == 2
+    of_staying += read_until(stays, is_event("Ordered", 2))
+    of_moving = read_until(follow(door, end), is_event("Ordered", 2))
+    assert place(door) == 3
+    of_moving += read_until(follow(other, of_moving[-1]["_next"]), is_event("Ordered", 3))
+    sse = other.get("/events?follow=false", headers={**partial, "Accept": "text/event-stream"}).text
+    assert 'event: missing-shards\ndata: {"missingShards":[' in sse
+    last_id = [line for line in sse.splitlines() if line.startswith("id: ")][-1].removeprefix("id: ")
+    printed = run("events", "--url", door.base)
+    assert printed.returncode == 1 and printed.stdout.count(" Ordered ") == 3 and "'drink' is unavailable" in printed.stderr
+
+    revive(system, "drink")
+    wait_until(lambda: is_settled(door), 30, "the books")
+    assert set_status(door, "/drinks/3", "Receipted").ok
+    everything = offsets(all_events(door))
+    of_staying += read_until(stays, is_event("Receipted", 3))
+    of_moving += read_until(follow(system.nodes["order"], of_moving[-1]["_next"]), is_event("Receipted", 3))
+    assert offsets(of_staying) == [offset for offset in everything if offset <= of_staying[-1]["offset"]]
+    assert offsets(of_moving) == [offset for offset in offsets(of_staying) if offset not in before]
+    assert [line["missingShards"] for line in of_staying if "missingShards" in line][-1] == []
+    late = door.get("/events?type=DrinkOrdered", headers={**partial, "Last-Event-ID": last_id}).text.splitlines()
+    assert sorted(json.loads(line)["id"] for line in late) == [2, 3]
 
 
 def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_chains(make_system):

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "core/queries/health_report.hpp"
 #include "http/access/budget_report.hpp"
 #include "http/message/forwarded.hpp"
 
@@ -182,10 +183,18 @@ TEST_CASE("client addresses: a proxy may add the port, and a log keeps only the 
 TEST_CASE("budgets: health shows an exceeded budget for a while") {
   telemetry::metrics metrics;
   budget_report report(metrics);
-  CHECK(report.health(0).is_null());
+  const auto health_at = [&](std::int64_t now_ms) {
+    health_report shown;
+    report.add_health(shown, now_ms);
+    return shown.components();
+  };
+  CHECK(health_at(0).empty());
   report.note(budget::writes, "192.0.2.1", 0);
-  CHECK(report.health(budget_report::shown_ms - 1).dump() == R"({"details":{"writesPerMinute":"192.0.2.1"},"status":"DEGRADED"})");
-  CHECK(report.health(budget_report::shown_ms).is_null());
+  report.note_untrusted_proxy("10.0.0.1", 0);
+  const auto budgets = health_at(budget_report::shown_ms - 1).at("budgets");
+  CHECK(budgets.at("details").at("writesPerMinute") == "192.0.2.1");
+  CHECK((budgets.at("problems").size() == 2 && budgets.at("status") == "UP"));  // anybody can cause both
+  CHECK(health_at(budget_report::shown_ms).empty());
 }
 
 }  // namespace crema::http::fair_shares_test

@@ -13,7 +13,9 @@
 #include <vector>
 
 #include <crema/system_builder.hpp>
+#include "core/base/telemetry/span_excerpt.hpp"
 #include "core/ports/system_facade.hpp"
+#include "core/queries/health_report.hpp"
 #include "core/queries/row_order.hpp"
 
 namespace fake {
@@ -188,8 +190,8 @@ class facade : public shard_facade {
   bool is_ready = true;
   bool ready() const noexcept override { return is_ready; }
   bool live() const noexcept override { return injected.empty() || injected.back().at("kind") != "zombie"; }
-  std::string journal_status = "UP";
-  nlohmann::json health() const override { return {{"journal", {{"status", journal_status}}}}; }
+  std::vector<condition> conditions;
+  health_report health() const override { return {{{"journal", nlohmann::json::object()}}, conditions}; }
   nlohmann::json cluster_status() const override { return nullptr; }
   void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override { done({{"id", filter.id}}); }
   nlohmann::json inspect(std::string_view report) const override {
@@ -198,10 +200,19 @@ class facade : public shard_facade {
     return {{"reports", report}};
   }
   nlohmann::json traces(std::string_view) const override { return nlohmann::json::array(); }
-  nlohmann::json causal_tree(std::uint16_t, std::uint64_t id) const override {
+  std::unique_ptr<causal_tree_draft> causal_tree(std::uint16_t, std::uint64_t id) const override {
+    struct without_steps final : causal_tree_draft {
+      const telemetry::span_query& wanted() const noexcept override { return query; }
+      bool take(std::vector<telemetry::span_excerpt>) override { return false; }
+      nlohmann::json write() const override { return tree; }
+
+      telemetry::span_query query;
+      nlohmann::json tree;
+    };
     const std::lock_guard lock(mutex_);
-    if (!rows.contains(id)) return {};
-    return {{"aggregate", "cup/" + std::to_string(id)}, {"steps", nlohmann::json::array()}};
+    auto draft = std::make_unique<without_steps>();
+    if (rows.contains(id)) draft->tree = {{"aggregate", "cup/" + std::to_string(id)}, {"steps", nlohmann::json::array()}};
+    return draft;
   }
   nlohmann::json holds(std::optional<std::uint16_t> context) const override {
     return {{"holds", nlohmann::json::array()}, {"more", context ? 1 : 0}};

@@ -104,7 +104,7 @@ TEST_CASE("mounts: server-wide health is UP only if every system is") {
   house h;
   CHECK(h.above("/actuator/health").status == 200);
   CHECK(json::parse(h.above("/actuator/health").body)["components"]["hotel"]["status"] == "UP");
-  h.hotel.journal_status = "DEGRADED";
+  h.hotel.conditions = {{condition_type::microservice_down, "room"}};
   CHECK((h.above("/actuator/health").status == 200 && json::parse(h.above("/actuator/health").body)["status"] == "DEGRADED"));
   h.hotel.is_ready = false;
   CHECK(h.above("/actuator/health/readiness").status == 503);

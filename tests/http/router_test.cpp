@@ -954,6 +954,34 @@ TEST_CASE("router: a place beyond the end is lost, unless this node may only be 
   }
 }
 
+TEST_CASE("router: a position with lagging shards needs a partial stream, and a missing shard may have its end") {
+  fake::facade shard;
+  setup s;
+  for (int i = 0; i < 7; ++i) s.facade.put("010", 1);
+  s.facade.parts = {&shard, &shard, &shard};
+  const auto routed = [&](const std::string& from, const char* prefer = "partial", shard_mask missing = {}) {
+    auto r = s.make(method::get, "/events?from=" + from);
+    r.prefer = prefer;
+    r.missing_shards = missing;
+    return route(s.get(), r).what;
+  };
+  const event_position position{7, {{0, 3}, {2, 5}}};
+  CHECK(place_of(s.facade, position) == "00000000000feed1-7,0:3,2:5");
+  CHECK(std::get<stream_plan>(routed(place_of(s.facade, position))).query.position() == position);
+  auto resumed = s.make(method::get, "/events?from=end");
+  resumed.prefer = "partial";
+  resumed.last_event_id = event_id_before(s.facade, position);
+  CHECK(std::get<stream_plan>(route(s.get(), resumed).what).query.position() == position);
+  CHECK(std::get<response>(routed("7,0:3", "")).status == 400);
+  for (const auto* bad : {"7,", "7,1", "7,1:", "7,:1", "7,3:1", "7,1:8", "7,1:2,1:3", ",1:2"})
+    CHECK(std::get<response>(routed(bad)).status == 400);
+
+  CHECK(std::get<response>(routed("00000000000feed1-20")).status == 410);
+  CHECK(std::get<stream_plan>(routed("00000000000feed1-20", "partial", 0b010)).query.from == 20);
+  CHECK(std::get<response>(routed("00000000000feed2-20", "partial", 0b010)).status == 410);
+  CHECK(std::get<response>(routed("20", "partial", 0b010)).status == 503);
+}
+
 TEST_CASE("feed: an event as a console consumer showed it") {
   fake::facade facade;
   facade.declared.is_spring_compatible = true;

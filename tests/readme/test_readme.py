@@ -2,14 +2,30 @@
 
 import contextlib
 
+import pytest
+
 from checkout import Checkout
 from crema import REPOSITORY
 from terminal import typed_in
 
+TYPED = typed_in((REPOSITORY / "README.md").read_text(encoding="utf-8"))
+
 
 def test_what_is_typed_prints_what_is_shown(tmp_path):
-    typed = typed_in((REPOSITORY / "README.md").read_text(encoding="utf-8"))
-    assert len(typed) > 20
+    assert len(TYPED) > 20
     with contextlib.closing(Checkout(tmp_path)) as checkout:
-        for command, shown in [("./run.sh", ""), *typed]:
+        for command, shown in [("./run.sh", ""), *TYPED]:
             checkout.type(command, shown)
+
+
+@pytest.mark.parametrize("start", ["./run.sh --cluster 3", "./run.sh --services"], ids=["cluster", "services"])
+def test_the_first_experiment_prints_its_marks_in_the_other_layouts(tmp_path, start):
+    path, fault, order, _, (trace, tree) = TYPED[:5]
+    marks = [line for line in tree.splitlines() if "! " in line]
+    assert len(marks) == 3
+    with contextlib.closing(Checkout(tmp_path)) as checkout:
+        for command, shown in [(start, ""), path, fault, order]:
+            checkout.type(command, shown)
+        # A step also names its node and shard. The last line is no warning that failures may be missing.
+        for port in (8080, 8081, 8082):
+            checkout.type(f"{trace} --url http://127.0.0.1:{port}", "\n".join(["…", "|- payment/1 …", *marks, "…", "`- customercenter/1 …"]))

@@ -43,8 +43,7 @@ def row(node, path):
 
 
 def version_problems(node):
-    components = node.get("/actuator/health").json()["components"]
-    return [problem for name, component in components.items() if name.startswith("versions") for problem in component["problems"]]
+    return [c["detail"] for c in node.get("/actuator/conditions").json()["conditions"] if c["type"] == "UnreadableInput"]
 
 
 def test_old_microservices_read_what_a_new_one_records(make_system):

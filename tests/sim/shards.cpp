@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <ranges>
 #include <set>
 #include <stdexcept>
 #include <utility>
@@ -303,7 +304,9 @@ class replicated_shards final : public shard_site {
                   .shards = shards_,
                   .replicas = random_.one_in(3) ? 2U : 3U,
                   .before_start = std::bind_front(&replicated_shards::before_start, this)},
-                 broken_ == shards_canary::hold_lease_too_long, out) {}
+                 broken_ == shards_canary::hold_lease_too_long, out) {
+    next_read_.may_be_partial = !broken_ && plan.seed % 2 == 0;
+  }
 
   void take_step() override {
     if (cluster_->take_step(random_, 10)) return;
@@ -341,15 +344,21 @@ class replicated_shards final : public shard_site {
   void read_events(const system_facade& facade) {
     const auto page = facade.events(next_read_);
     for (const auto& e : page.events) offsets_read_.push_back(e.offset);
-    next_read_.from = page.next;
+    next_read_.continue_after(page);
+    next_read_.trail.reset();  // the next read may be at another node
   }
   void check_events_read() {
     std::set<std::uint64_t> recorded;
     for (shard_id shard = 0; shard < shards_; ++shard)
       for (const auto& r : read_journal(*actors_of(shard)->disk(), people_who_call()))
         for (std::size_t i = 0; i < r.events.size(); ++i) recorded.insert((r.sequence + i) * shards_ + shard);
-    await([&] { return recorded.empty() || next_read_.from > *recorded.rbegin() ? "" : "a reader of events is held back"; });
-    found_.expect(std::ranges::equal(offsets_read_, recorded), "a reader has got ", offsets_read_.size(), " of ", recorded.size(),
+    const auto is_read = [&](std::uint64_t offset) { return offset < next_read_.position().from_in(offset % shards_); };
+    await([&] { return std::ranges::all_of(recorded | std::views::reverse, is_read) ? "" : "a reader of events is held back"; });
+    std::vector expected(recorded.begin(), recorded.end());
+    if (next_read_.may_be_partial)  // only each shard has an order
+      for (auto* const offsets : {&expected, &offsets_read_})
+        std::ranges::stable_sort(*offsets, {}, [this](std::uint64_t offset) { return offset % shards_; });
+    found_.expect(offsets_read_ == expected, "a reader has got ", offsets_read_.size(), " of ", recorded.size(),
                   " events, or in another order");
     await([this] { return has_ended(reading_) && !cluster_->has_work() ? actors_lack() : "somebody still works"; });
   }

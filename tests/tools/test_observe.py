@@ -18,7 +18,6 @@ ALERTS = [rule for group in yaml.safe_load((OBSERVE / "alerts.yml").read_text())
 DASHBOARDS = {path.stem: json.loads(path.read_text()) for path in sorted((OBSERVE / "dashboards").glob("*.json"))}
 CHOSEN = {"$job": ".+", "$instance": ".+", "$__rate_interval": "20s", "$__range": "1h"}
 FAULTS = {"faults.enabled": "true", "http.managementToken": "a-token-for-tools"}
-OF_RATES = {"CremaDiskFilling", "CremaDiskSlow", "CremaRequestsFailing"}  # these span minutes, and depend on this machine's load and disk
 
 
 def load(path):
@@ -56,22 +55,6 @@ class Observed(Prometheus):
         manage = {"headers": self.everything.as_manager}
         assert self.everything.post("/cafeteria/actuator/faults", json={"target": "drink", "kind": "throw"}, **manage).ok
         assert self.everything.post("/hotel/actuator/contexts/room/stop", **manage).ok
-
-    def await_alerts(self, job, expected, meanwhile=lambda: None):
-        """Waits until exactly these alerts ("name instance shard") fire, and no other is pending. Returns their summaries."""
-        found = []
-
-        def are_expected():
-            meanwhile()
-            found[:] = [alert for alert in self.alerts() if alert["labels"]["job"] == job and alert["labels"]["alertname"] not in OF_RATES]
-            names = [" ".join(filter(None, map(alert["labels"].get, ("alertname", "instance", "shard")))) for alert in found]
-            return sorted(names) == sorted(expected) and all(alert["state"] == "firing" for alert in found)
-
-        try:
-            wait_until(are_expected, 60, f"the alerts {expected}", pause_s=0.25)
-        finally:
-            print("Alerts:", *(alert["labels"] for alert in found), sep="\n")
-        return {alert["annotations"]["summary"] for alert in found}
 
 
 @pytest.fixture(scope="module")
@@ -114,10 +97,10 @@ def test_every_alert_asks_for_what_a_live_node_measures(observed):
 
 def test_an_alert_comes_where_a_message_failed(observed):
     def firing():
-        return observed.ask('ALERTS{alertname="CremaDeadLetters", alertstate="firing"}')
+        return observed.ask('ALERTS{type="DeadLetters", alertstate="firing"}')
 
     alert = wait_until(lambda: observed.use() or firing(), 60, "an alert", pause_s=0.5)[0]
-    assert (alert["instance"], alert["system"], alert["context"]) == ("all", "cafeteria", "drink")
+    assert (alert["alertname"], alert["system"], alert["subject"]) == ("CremaCondition", "cafeteria", "drink")
     assert all(rule["health"] == "ok" for group in observed.get("rules")["groups"] for rule in group["rules"])
 
 
@@ -132,35 +115,33 @@ def test_alerts_follow_what_happens_to_clusters(observed):
     def strike(shard, *fault):
         wait_until(lambda: run("fault", "add", *fault, "--shard", shard, "--url", n1.base, "--token", "a-token-for-tools").returncode == 0, 20, fault)
 
-    # Healthy, with logs of different lengths.
     while len(phones) < 4:
         phone = f"010{next(customers):08}"
         phones[id_of(answered(lambda: order(phone)).headers["Location"]) % 4] = phone
-    earlier = f'crema_cluster_applied{{job="{job}"}} offset 4s'
-    wait_until(lambda: order(phones[0]).ok and observed.ask(f"max({earlier}) > min({earlier})"), 30, "a longer log", pause_s=0.25)
     wait_until(lambda: observed.ask('crema_cluster_leads{instance="n4", shard="3"} == 1'), 30, "n4 leads", pause_s=0.25)
     observed.await_alerts(job, [])
     observed.await_alerts("crema-plain", [])
     observed.plain.nodes["p2"].kill9()
 
     strike(3, "order->payment", "--kind", "drop")
-    said = observed.await_alerts(job, ["CremaCircuitOpen n4 3"], lambda: order(phones[3]))
-    assert said == {"payment on n4 (shard 3) has an open circuit breaker"}
+    observed.await_alerts(job, ["The circuit of payment is open"], lambda: order(phones[3]))
 
     # n4 keeps running, but receives nothing. The next leader's circuit is closed.
     for name in ("n2", "n3", "n1"):
         strike(0, f"n4->{name}", "--kind", "cut", "--for", "10m")
         strike(0, f"{name}->n4", "--kind", "cut", "--for", "10m")
-    lost = [f"CremaClusterNodeLost {name}" for name in ("n1", "n2", "n4")]
-    behind = [f"CremaClusterNodeBehind n4 {shard}" for shard in range(4)]
-    observed.await_alerts(job, [*lost, "CremaClusterNodeLost n3", *behind], lambda: [order(phone) for phone in phones.values()])
-    left = re.findall(r"^# TYPE (\w+) gauge", nodes["n4"].get("/actuator/prometheus").text, re.MULTILINE)
-    assert [name for name in left if not re.match("crema_(backup|certificate|cluster|disk|duty|http|feed)_", name)] == ["crema_damaged_values"]
+    wait_until(lambda: [c["summary"] for c in n1.get("/actuator/conditions").json()["conditions"] if c["severity"] != "info"] == ["n4 does not answer"], 60, "one cause")
+    wait_until(lambda: not observed.ask('crema_cluster_leads{instance="n4"} == 1'), 30, "n4 gives up", pause_s=0.25)
+    left = lambda: re.findall(r"^# TYPE (\w+) gauge", nodes["n4"].get("/actuator/prometheus").text, re.MULTILINE)
+    wait_until(lambda: [name for name in left() if not re.match("crema_(backup|certificate|cluster|condition|disk|duty|http|feed)_", name)] == ["crema_damaged_values"],
+               what="the end of a leader's gauges")
 
-    nodes["n3"].kill9()
-    said = observed.await_alerts(job, [*lost, "CremaNodeDown n3", behind[0], behind[3], "CremaClusterHasNoLeader 1", "CremaClusterHasNoLeader 2"])
-    assert "No node of crema-sharded reports that it leads shard 2" in said
-    observed.await_alerts("crema-plain", ["CremaNodeDown p2", "CremaClusterNodeLost p1", "CremaClusterHasNoLeader"])
+    for name in ("n3", "n4"):
+        nodes[name].kill9()
+    observed.await_alerts(job, ["n3 does not answer", "n4 does not answer", "A leader is missing in the cluster"])
+    observed.await_alerts("crema-plain", ["p2 does not answer", "A leader is missing in the cluster"])
+    observed.plain.nodes["p1"].kill9()
+    observed.await_alerts("crema-plain", ["p1 is down", "p2 is down"])
 
 
 def test_alerts_fire_where_they_must_and_only_there():
@@ -170,10 +151,14 @@ def test_alerts_fire_where_they_must_and_only_there():
 @pytest.mark.parametrize("rule", ALERTS, ids=lambda rule: rule["alert"])
 def test_an_alert_is_tested_and_says_what_to_do(rule):
     assert f'alertname="{rule["alert"]}"' in (HERE / "alerts.yml").read_text()
-    assert rule["labels"]["severity"] in ("critical", "warning")
     assert set(rule["annotations"]) == {"summary", "description", "runbook_url"}
     links = load(REPOSITORY / "tests" / "links_test.py")
     assert not list(links.broken_links(REPOSITORY, REPOSITORY / "README.md", f"[run book]({rule['annotations']['runbook_url']})"))
+
+
+def test_the_runbook_has_every_type_of_condition(observed):
+    types = observed.cafe.get("/openapi.json").json()["components"]["schemas"]["condition"]["properties"]["type"]["x-extensible-enum"]
+    assert sorted(re.findall(r"`([A-Z][a-z]\w+)`", "".join(re.findall(r"^\|[^|]+", (REPOSITORY / "docs/conditions.md").read_text(), re.MULTILINE)))) == sorted(types)
 
 
 def test_the_dashboards_are_those_of_the_list():

@@ -6,27 +6,26 @@ from playwright.sync_api import expect
 
 from chromium import PHONE
 from crema import nothing_under_way, place
-from test_console_state import inject
+from test_console_state import box, condition, inject
 
 FAULTS = {"faults.enabled": "true"}
-
-
-def dot_of(page, context):
-    return page.locator(".branch > .row").filter(has=page.get_by_text(context, exact=True)).locator(".dot")
 
 
 def test_an_actor_opens_to_its_state_and_its_trace(make_node, visit, phone):
     node = make_node()
     order = place(node, phone)
     nothing_under_way(node)
-    page = visit(node, "console/supervision")
-    expect(page.get_by_text("No step is stuck, and no mailbox is behind.")).to_be_visible()
-    page.get_by_role("list", name="Actors of drink").get_by_role("link", name=f"drink/{order}").click()
+    page = visit(node, "console?context=drink")
+    actors = box(page, "Actors")
+    expect(actors).to_contain_text("No actor is busy.")
+    expect(actors.get_by_role("link")).to_have_count(0)
+    actors.get_by_text("Idle actors: 1").click()
+    actors.get_by_role("link", name=f"drink/{order}").click()
     expect(page.get_by_text("The mailbox is empty.")).to_be_visible()
     expect(page.get_by_role("region", name="Stored state")).to_contain_text(phone)
     page.get_by_role("link", name=f"Trace of drink/{order}").click()
     expect(page.get_by_role("cell", name="DrinkOrdered")).to_be_visible()
-    expect(visit(node, "console/supervision/drink/999").get_by_text("drink/999 is not active.")).to_be_visible()
+    expect(visit(node, "console?aggregate=drink/999").get_by_text("drink/999 is not active.")).to_be_visible()
 
 
 def test_a_hung_context_is_red_and_its_step_is_named_with_its_stack(make_node, visit, check_accessibility):
@@ -35,13 +34,12 @@ def test_a_hung_context_is_red_and_its_step_is_named_with_its_stack(make_node, v
     first = place(node)
     step = f"make_drink of drink/{first}"
     page = visit(node, "console", size=PHONE)
-    page.get_by_role("listitem").filter(has_text=f"A step is stuck: {step}").get_by_role("link", name="Supervision").click()
+    condition(page, "A step of drink is stuck").filter(has_text=step).get_by_role("link").click()
     place(node)
-    expect(page.get_by_text("Work is held up in drink.")).to_be_visible()
-    expect(dot_of(page, "drink")).to_have_class(re.compile(r"\bbad\b"))
-    expect(dot_of(page, "payment")).not_to_have_class(re.compile(r"\b(bad|busy)\b"))
+    expect(box(page, "Actors")).to_contain_text("drink: 2 waiting, the oldest for")
+    expect(box(page, "Map").locator(".box.bad a")).to_have_text(["drink"])
     expect(page.get_by_role("region", name="Stuck steps").locator(".stack-trace li").first).to_be_visible()
-    worst = page.get_by_role("region", name="Active actors").get_by_role("row").nth(1)
+    worst = box(page, "Actors").get_by_role("row").nth(1)
     expect(worst).to_contain_text(re.compile(rf"drink/{first}stuck1.*make_drink for"))
     check_accessibility(page)
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
@@ -51,7 +49,7 @@ def test_a_hung_context_is_red_and_its_step_is_named_with_its_stack(make_node, v
     expect(page.get_by_text("No state is stored")).to_be_visible()
     check_accessibility(page)
     assert node.delete("/actuator/faults").ok
-    expect(page.get_by_text("No step is stuck, and no mailbox is behind.")).to_be_visible()
+    expect(page.get_by_text("The mailbox is empty.")).to_be_visible()
     expect(page.get_by_role("region", name="Stored state")).to_contain_text("PaymentApproved")
 
 
@@ -65,8 +63,8 @@ def test_an_abandoned_step_is_a_lost_thread_and_a_dead_letter_with_its_stack(mak
     expect(page.get_by_role("button", name="Clear all")).to_be_visible()
     place(node)
     page.get_by_role("link", name="Overview").click()
-    expect(page.get_by_text("Threads lost to steps that do not end: 1.")).to_be_visible()
-    page.get_by_role("link", name="Stuck?").first.click()
-    page.get_by_text("Stack trace").click()
-    expect(page.locator(".stack-trace li").first).to_contain_text("at ")
+    expect(condition(page, "has lost threads")).to_be_visible()
+    condition(page, "drink could not handle messages").get_by_role("link").click()
+    box(page, "Backlog").get_by_text("Stack trace").click()
+    expect(box(page, "Backlog").locator(".stack-trace li").first).to_contain_text("at ")
     assert node.delete("/actuator/faults").ok

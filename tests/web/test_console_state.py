@@ -1,4 +1,4 @@
-"""The console's status pages: problems, books, supervision tree, contexts, cluster, settings."""
+"""The console's overview with its boxes, the books and the settings."""
 
 import re
 
@@ -11,12 +11,10 @@ from playwright.sync_api import expect
 PAGES = {
     "console": "Overview",
     "console/books": "Books",
-    "console/supervision": "Supervision",
-    "console/contexts": "Contexts",
-    "console/services": "External services",
-    "console/groups": "Consumer groups",
-    "console/erasures": "Erasures",
-    "console/cluster": "Cluster",
+    "console?context=payment": "Overview",
+    "console?system": "Overview",
+    "console/events?open=groups": "Events",
+    "console/data?open=erasures": "Data",
     "console/settings": "Settings",
 }
 DRILL = {"faults.enabled": "true", "http.managementToken": "drill"}
@@ -27,8 +25,22 @@ def inject(node, **fault):
     assert answer.status_code == 201, answer.text
 
 
-def card(page, name):
-    return page.get_by_role("listitem").filter(has=page.get_by_role("heading", name=name, exact=True))
+def box(page, name):
+    """The open box of the map."""
+    return page.get_by_role("region", name=name, exact=True)
+
+
+def open_box(page, name):
+    page.get_by_role("region", name="Map").get_by_role("link", name=name, exact=True).first.click()
+    return box(page, name)
+
+
+def condition(page, summary):
+    return page.get_by_role("list", name="Problems").get_by_role("listitem").filter(has_text=summary)
+
+
+def process(page, name):
+    return page.get_by_role("listitem", name=f"Process {name}", exact=True)
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])
@@ -46,11 +58,10 @@ def test_what_is_wrong_leads_to_where_it_is_mended(make_node, visit):
     page = visit(node, "console")
     expect(page.get_by_text("All is well")).to_be_visible()
     node.context("drink").stop()
-    wrong = page.get_by_role("list", name="Problems").get_by_role("listitem").filter(has_text="drink is stopped")
-    wrong.get_by_role("link", name="Contexts").click()
-    card(page, "drink").get_by_role("button", name="Start").click()
-    expect(card(page, "drink")).to_contain_text("running")
-    page.get_by_role("link", name="Overview").click()
+    condition(page, "drink is stopped").get_by_role("link", name="Open drink").click()
+    expect(page.get_by_text("All is well")).to_have_count(0)
+    expect(box(page, "drink").get_by_role("heading", name="drink", exact=True)).to_be_focused()
+    box(page, "drink").get_by_role("button", name="Start").click()
     expect(page.get_by_text("All is well")).to_be_visible()
 
 
@@ -112,20 +123,18 @@ def test_books_in_korean(node, visit):
 
 def test_a_restart_is_told_when_it_happens(make_node, visit):
     node = make_node(DRILL)
-    page = visit(node, "console/supervision")
-    expect(page.get_by_text("No supervisor was restarted.")).to_be_visible()
+    page = visit(node, "console?context=payment")
+    page.get_by_label("Management token").fill(DRILL["http.managementToken"])
+    page.get_by_role("button", name="Open").click()
+    supervisors = box(page, "Supervisors")
+    expect(supervisors).to_contain_text("partitions without a failure: 16")
     inject(node, target="payment/partition-3", kind="crash", count=2)
-    changes = page.get_by_role("region", name="Since you opened this page")
-    expect(changes.get_by_text("payment/partition-3").first).to_be_visible()
-    expect(changes.get_by_text("was restarted").first).to_be_visible()
-    bulkhead = page.get_by_role("listitem").filter(has_text="slots in use").filter(has_text="partition-3").last
-    expect(bulkhead).to_contain_text(re.compile(r"^bulkhead.*circuit closed.*0/\d+ slots in use, 0 queued.*partition-3.*restarted \d"))
+    expect(supervisors).to_contain_text(re.compile(r"bulkhead.*partition-3.*restarted \d.*Last failure.*without a failure: 15"))
 
 
 def test_a_context_is_stopped_only_after_a_question(make_node, visit):
     node = make_node()
-    page = visit(node, "console/contexts")
-    drink = card(page, "drink")
+    drink = open_box(visit(node, "console"), "drink")
     drink.get_by_role("button", name="Stop").click()
     expect(drink).to_contain_text("nothing is lost")
     drink.get_by_role("button", name="Cancel").click()
@@ -134,9 +143,9 @@ def test_a_context_is_stopped_only_after_a_question(make_node, visit):
     drink.get_by_role("button", name="Stop drink").click()
     expect(drink).to_contain_text("stopped")
     place(node)
-    expect(drink).to_contain_text("1 waiting")
+    expect(drink).to_contain_text("Waiting messages 1")
     drink.get_by_role("button", name="Start").click()
-    expect(drink).to_contain_text("0 waiting")
+    expect(drink).to_contain_text("Nothing is stuck")
 
 
 def test_an_open_circuit_says_why(make_node, visit):
@@ -145,15 +154,14 @@ def test_an_open_circuit_says_why(make_node, visit):
     for _ in range(3):
         assert node.post("/orders", json=order_body()).status_code == 504
     page = visit(node, "console")
-    expect(page.get_by_text("The circuit of payment is open")).to_be_visible()
-    page.get_by_role("link", name="Contexts").first.click()
-    bulkhead = page.get_by_role("region", name="Bulkhead of payment")
+    condition(page, "The circuit of payment is open").get_by_role("link").click()
+    bulkhead = box(page, "Circuit")
     expect(bulkhead).to_contain_text("3 of 3 calls had failed, so it opened.")
     expect(bulkhead).to_contain_text("'payment' did not answer in time.")
 
 
 def test_a_node_that_stands_alone_says_how_to_make_a_cluster(node, visit):
-    page = visit(node, "console/cluster")
+    page = visit(node, "console?system")
     expect(page.get_by_text("./run.sh --cluster 3")).to_be_visible()
 
 
@@ -162,21 +170,22 @@ def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
     try:
         leader = cluster.start().leader()
         stays, goes = (cluster.name_of(node) for node in cluster.followers())
-        page = visit(leader, "console/cluster")
-        expect(page.get_by_text(f"{cluster.name_of(leader)} leads 3 nodes.")).to_be_visible()
+        page = visit(leader, "console?system")
+        expect(process(page, cluster.name_of(leader)).locator(".badge")).to_have_text("leader")
 
         cluster.nodes[goes].kill9()
-        expect(page.get_by_text(f"{goes} cannot be reached")).to_be_visible()
-        expect(card(page, goes).get_by_role("button", name="Remove permanently")).to_be_visible()
+        condition(page, f"{goes} does not answer").get_by_role("link").click()
+        expect(process(page, goes)).to_contain_text("Start it again, or repair the network.")  # the node knows no command
+        expect(process(page, goes).get_by_role("button", name="Remove permanently")).to_be_visible()
         cluster.nodes[goes].start()
-        expect(card(page, goes)).to_contain_text("up for")
+        expect(process(page, goes)).to_contain_text("up for")
 
-        card(page, stays).get_by_role("button", name="Make leader").click()
-        expect(page.get_by_text(f"{stays} leads 3 nodes.")).to_be_visible()
-        card(page, goes).get_by_role("button", name="Take out of service").click()
-        card(page, goes).get_by_role("button", name=f"Take {goes} out of service").click()
-        card(page, goes).get_by_role("button", name="Return to service").click()
-        expect(card(page, goes).get_by_role("button", name="Make leader")).to_be_visible()
+        open_box(page, stays).get_by_role("button", name="Make leader").click()
+        expect(process(page, stays).locator(".badge")).to_have_text("leader")
+        open_box(page, goes).get_by_role("button", name="Take out of service").click()
+        process(page, goes).get_by_role("button", name=f"Take {goes} out of service").click()
+        process(page, goes).get_by_role("button", name="Return to service").click()
+        expect(process(page, goes).get_by_role("button", name="Make leader")).to_be_visible()
     finally:
         cluster.end()
 
@@ -184,7 +193,7 @@ def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
 def test_a_table_shows_who_has_which_shard(tmp_path, visit, check_accessibility):
     cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 2})
     try:
-        page = visit(cluster.start().nodes["n1"], "console/cluster")
+        page = visit(cluster.start().nodes["n1"], "console?system")
         cells = page.get_by_role("region", name="Replicas by shard").get_by_role("cell")
         expect(cells).to_have_text(["leader", "follower", "no replica", "no replica", "leader", "follower", "follower", "no replica", "leader"])
         check_accessibility(page)

@@ -1,4 +1,4 @@
-"""The console's page of consumer groups."""
+"""The consumer groups on the console's page of events."""
 
 from playwright.sync_api import expect
 
@@ -8,7 +8,8 @@ from crema import place
 
 def test_a_group_shows_its_lag_and_members_and_is_deleted_once_it_has_none(make_node, visit, phone, check_accessibility):
     node = make_node()
-    page = visit(node, "console/groups", size=PHONE)
+    page = visit(node, "console/events", size=PHONE)
+    page.get_by_text("Consumer groups").click()
     expect(page.get_by_text("No group reads")).to_be_visible()
     place(node, phone)
     batch = {"group": "billing/eu", "context": "order", "member": "till-3"}

@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 from chromium import PHONE
 from cluster import leader_of_three_shards
 from crema import wait_until
-from test_stuck import open_as_manager
+from test_backlog import open_as_manager
 
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill"}
 

@@ -226,12 +226,12 @@ def test_a_cancel_has_a_sound_of_its_own(open_shop, on_phone, reader, cancel):
 
 def test_an_operator_stops_a_context_by_touch(open_shop, on_phone):
     shop = open_shop()
-    page = shop.sign_in(on_phone(shop.node, "console/contexts"), "operator")
-    drink = page.get_by_role("listitem").filter(has=page.get_by_role("heading", name="drink", exact=True))
+    page = shop.sign_in(on_phone(shop.node, "console?context=drink"), "operator")
+    drink = page.get_by_role("region", name="drink", exact=True)
     drink.get_by_role("button", name="Stop").tap()
     drink.get_by_role("button", name="Stop drink").tap()
     expect(drink.get_by_role("button", name="Start")).to_be_visible()
-    drink.get_by_role("heading").scroll_into_view_if_needed()  # a tap may have scrolled past the top of the card
+    drink.get_by_role("heading", name="drink", exact=True).scroll_into_view_if_needed()  # a tap may have scrolled past the top of the card
     expect(drink.get_by_role("button", name="Start")).to_be_in_viewport()
     drink.get_by_role("button", name="Start").tap()
     expect(drink.get_by_role("button", name="Stop", exact=True)).to_be_visible()

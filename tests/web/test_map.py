@@ -6,10 +6,11 @@ from chromium import PHONE
 from crema import order_body, place, wait_until
 from microservices import Microservices
 from playwright.sync_api import expect
+from test_console_state import box, condition, open_box, process
 
 
 def test_a_killed_microservice_turns_red_and_its_queue_grows(tmp_path, visit, check_accessibility):
-    system = Microservices(tmp_path).start()
+    system = Microservices(tmp_path, settings={"cluster.startCommand": "start {node}"}).start()
     try:
         page = visit(system.gateway, "console")
         drawing = page.get_by_role("region", name="Map")
@@ -19,11 +20,24 @@ def test_a_killed_microservice_turns_red_and_its_queue_grows(tmp_path, visit, ch
 
         system.nodes["drink"].kill9()
         expect(drink.locator(".bad")).to_contain_text("unavailable")
-        expect(drawing.locator(".bad")).to_have_count(1)
-        expect(page.get_by_role("list", name="Problems")).to_contain_text("The microservice 'drink'")
+        expect(drawing.locator(".bad a")).to_have_text(["drink", "drink"])  # the context and its process
+        expect(condition(page, "")).to_contain_text(["drink is down"])
+        expect(page.get_by_text("All is well")).to_have_count(0)
         for _ in range(10):
             place(system.gateway)
         expect(drink).to_contain_text("10 waiting")
+        expect(condition(page, "")).to_contain_text(re.compile("Waiting messages:10.*start drink"))
+
+        opened = open_box(page, "drink")
+        expect(process(page, "drink").locator("code")).to_have_text("start drink")
+        expect(opened.get_by_role("cell", name="drink is down.")).to_have_count(8)
+        opened.get_by_role("button", name="Show 2 more").click()
+        expect(opened.get_by_role("cell", name="drink is down.")).to_have_count(10)
+        expect(opened.locator(".good")).to_have_count(0)
+
+        expect(box(page, "Charts")).to_contain_text("Without drink: no answer.")
+        with page.expect_response(lambda response: "/actuator/history?node=order&" in response.url and response.ok):
+            page.get_by_role("combobox", name="Process").select_option("order")
 
         def shows_rates():
             place(system.gateway)
@@ -35,16 +49,9 @@ def test_a_killed_microservice_turns_red_and_its_queue_grows(tmp_path, visit, ch
         page.set_viewport_size(PHONE)
         wait_until(lambda: page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"], what="a map as wide as a phone")
 
-        for path in ("contexts", "supervision"):
-            other = visit(system.gateway, f"console/{path}")
-            expect(other.locator(".row").filter(has_text="unavailable")).to_contain_text("drink")
-            other.close()
-        other = visit(system.gateway, "console/settings")  # its own data are complete
-        expect(other.get_by_text("Microservices that are down: drink.")).to_be_visible()
-        other.close()
-
         system.nodes["drink"].launch()
         expect(drink).not_to_contain_text(re.compile("unavailable|waiting"))
+        expect(opened.get_by_role("region", name="Supervisors")).to_contain_text("bulkhead")
 
         system.nodes["payment"].kill9()
 

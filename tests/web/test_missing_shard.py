@@ -1,7 +1,9 @@
-"""While one shard has no majority, the API and the pages return the other shards' data, and report the missing shard."""
+"""While a shard has no majority or a microservice is down, the API and the pages serve the other data, and name what is missing."""
 
+from chromium import PHONE
 from cluster import Cluster, an_order_in_each_shard, answered
-from crema import drink_of, embedded, id_of, run, wait_until
+from crema import drink_of, embedded, id_of, place, run, wait_until
+from microservices import Microservices
 from playwright.sync_api import expect
 
 
@@ -25,12 +27,43 @@ def test_the_other_shards_are_listed_and_their_drinks_are_served(tmp_path, visit
         assert books.returncode == 1 and "orders" in books.stdout and "did not answer: 0." in books.stderr
 
         page = visit(node, "barista")
-        notice = page.get_by_text("This page is incomplete")
+        notice = page.get_by_text("This page is incomplete. Unavailable: shard 0.")
         expect(notice).to_be_visible()
         page.get_by_role("button", name="Start").first.click()
         wait_until(lambda: embedded(node.get("/drinks/search/findByStatus?status=Receipted", headers=partial), "drinks"))
+        events = node.get("/events?type=Receipted", headers=partial)
+        assert events.headers["Crema-Missing-Shards"] == "0" and events.text.count('"eventType":"Receipted"') == 1
         lost.launch()
         expect(page.get_by_text(f"#{drinks[0]},")).to_be_visible(timeout=60_000)
         expect(notice).to_be_hidden()
     finally:
         cluster.end()
+
+
+def test_the_board_is_live_without_another_microservice_and_warns_only_without_its_own(tmp_path, visit):
+    system = Microservices(tmp_path, groups=[["order", "payment", "sale"]]).start()
+    try:
+        door = system.gateway
+        board, events = visit(door, "barista", size=PHONE), visit(door, "console/events")
+        warning = board.locator(".lost")
+        expect(events.get_by_text("Live", exact=True)).to_be_visible()
+        system.nodes["customercenter"].kill9()
+        expect(events.get_by_text("customercenter. The missing events will follow.")).to_be_visible()
+        board.reload()
+        expect(board.get_by_role("heading", name="Barista")).to_be_visible()
+        number = place(door)
+        expect(board.get_by_text(f"#{number},")).to_be_visible(timeout=10_000)  # sooner than a poll
+        expect(events.get_by_role("button", name="DrinkOrdered")).to_be_visible()
+        assert warning.count() == 0
+
+        system.nodes["drink"].kill9()
+        expect(warning).to_contain_text("This page is incomplete. Unavailable: drink.", timeout=10_000)
+        menu = board.get_by_role("button", name="Pages").bounding_box()
+        assert warning.bounding_box()["y"] >= menu["y"] + menu["height"]
+        number = place(door)
+        system.nodes["drink"].launch()
+        expect(board.get_by_text(f"#{number},")).to_be_visible()
+        expect(warning).to_have_count(0)
+        expect(events.get_by_role("button", name="DrinkOrdered")).to_have_count(2)
+    finally:
+        system.end()

@@ -1,4 +1,4 @@
-"""The console's page of external services, with the sandbox as the provider."""
+"""The console's box of an external service, with the sandbox as the provider."""
 
 import json
 
@@ -16,7 +16,7 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
     basket = open_cafe(node)
     sandbox.faults(fail=1)
     first, second = (node.post("/orders", json=basket).headers["Location"].removeprefix(node.base) for _ in range(2))
-    page = visit(node, "console/services", size=PHONE)
+    page = visit(node, "console?context=stripe", size=PHONE)
     expect(page.get_by_text("It failed 1 times")).to_have_count(2)
 
     page.get_by_role("button", name="Resolve…").first.click()
@@ -28,8 +28,8 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
     wait_until(lambda: node.get(first).json().get("paymentFailure"), what="the result")
 
     sandbox.faults()
-    page.get_by_role("button", name="Retry all now").click()
-    expect(page.get_by_text("No calls are waiting.")).to_be_visible()
+    page.get_by_role("button", name="Retry", exact=True).click()
+    expect(page.get_by_text("Nothing is stuck.")).to_be_visible()
     wait_until(lambda: node.get(second).json().get("paymentUrl"), what="the payment page")
 
     page = visit(node, "console/trace/order/" + second.rsplit("/", 1)[1])

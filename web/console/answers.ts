@@ -9,14 +9,9 @@ export type CountedBooks = Schemas["books"];
 export type Book = CountedBooks["books"][number];
 export type Difference = Book["differences"][number];
 
-type Components = Schemas["health"]["components"];
-/** Users other than operators see only each component's status. */
-export type Health = Omit<Schemas["health"], "components"> & {
-  readonly components: {
-    readonly [Name in keyof Components]: Pick<NonNullable<Components[Name]>, "status"> &
-      Partial<NonNullable<Components[Name]>>;
-  };
-};
+export type Conditions = Schemas["conditions"];
+export type Condition = Conditions["conditions"][number];
+
 export type ContextState = Schemas["context"];
 export type ConsumerGroup = Schemas["consumerGroup"];
 
@@ -52,6 +47,5 @@ export type Outbox = Schemas["outbox"];
 export type Holds = Schemas["holds"];
 export type Calls = Schemas["calls"];
 export type ExternalService = Schemas["externalService"];
-export type WaitingCall = Schemas["waitingCall"];
 export type Schedule = Schemas["schedule"];
 export type Spans = Schemas["spans"];

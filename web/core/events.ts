@@ -4,9 +4,11 @@
 // from its last position, so no event is missed. Without locks (plain HTTP from another machine), each tab has its own connection. A tab
 // that gets neither events nor heartbeats steals the lock and reconnects: a proxy may have stalled the stream, or the browser may have
 // frozen the reading tab.
+//
+// Streams are partial (docs/adr/0153): they go on without an unavailable shard, whose events then come after some with higher offsets.
 
 import { addSource, CONFIRMED_FOR_MS, type Source, updateFreshness } from "./freshness";
-import { ask, Problem, sleep, withQuery } from "./node";
+import { ask, askFor, asProblem, missingShardsOf, Problem, sleep, withQuery } from "./node";
 import { signIns } from "./session";
 import { prefix } from "./site";
 
@@ -26,26 +28,35 @@ export interface Batch {
   readonly skipped: number;
 }
 
-export type StreamState = "connecting" | "open" | "lost" | "refused";
+/** `unavailable`: the node answers, but has none of the stream's shards. */
+export type StreamState = "connecting" | "open" | "unavailable" | "lost" | "refused";
 
 interface Listener {
   onBatch(batch: Batch): void;
-  /** `lost` reconnects automatically, `refused` only after a sign-in. Pages reload their data on `open`. */
-  onState?(state: StreamState): void;
+  /** `refused` reconnects only after a sign-in. Pages reload their data on `open`, and when the missing shards change. */
+  onState?(state: StreamState, missingShards: readonly number[]): void;
 }
 
 const READ_AT_MOST = 100; // events per batch
 const TURN_MS = 200;
+const UNAVAILABLE_RETRY_MS = 1000;
 
 type Message =
   | { readonly batch: Batch; readonly place: string }
-  | { readonly state: StreamState; readonly place: string }
+  | { readonly state: StreamState; readonly missing: readonly number[]; readonly place: string }
   | { readonly heartbeat: true }
   | { readonly joined: true };
 
+const isEvent = (line: string) => !line.startsWith('{"missingShards":');
+
+function eventIn(line: string): NodeEvent {
+  const { _next, ...event } = JSON.parse(line);
+  return event;
+}
+
 /** Parses all lines, or only the newest if there are too many. */
 export function readLines(lines: readonly string[]): Batch {
-  const events = lines.slice(-READ_AT_MOST).map(line => JSON.parse(line) as NodeEvent);
+  const events = lines.slice(-READ_AT_MOST).map(eventIn);
   return { events, skipped: lines.length - events.length };
 }
 
@@ -65,10 +76,10 @@ async function* linesOf({ body }: Response): AsyncGenerator<string[]> {
 /** The events from an offset, oldest first: "/events?from=4711", "/orders/1/events". Reads no further than `most`. */
 export async function readPastEvents(path: string, most: number, signal: AbortSignal): Promise<NodeEvent[]> {
   const enough = new AbortController();
-  const answer = await ask(path, { headers: NDJSON, signal: AbortSignal.any([signal, enough.signal]) });
+  const answer = await askFor(signal, path, { headers: NDJSON, signal: AbortSignal.any([signal, enough.signal]) });
   const events: NodeEvent[] = [];
   for await (const lines of linesOf(answer)) {
-    events.push(...lines.map(line => JSON.parse(line) as NodeEvent));
+    events.push(...lines.filter(isEvent).map(eventIn));
     if (events.length >= most) break;
   }
   enough.abort();
@@ -87,6 +98,7 @@ class Stream implements Source {
   private place = "end";
   private reads = false;
   private state: StreamState = "connecting";
+  private missing: readonly number[] = [];
   private heardAt = Date.now();
   private silences = 0; // consecutive connections abandoned without data or heartbeat
 
@@ -107,19 +119,19 @@ class Stream implements Source {
   tick(): void {
     if (this.state === "refused" || Date.now() - this.heardAt < CONFIRMED_FOR_MS) return;
     ++this.silences;
-    this.hear({ state: "lost", place: this.place });
+    this.hear(this.stateMessage("lost"));
     this.read({ steal: true });
   }
 
   /** Reconnects with the current user's permissions. */
   reopen(): void {
-    this.hear({ state: "connecting", place: this.place });
+    this.hear(this.stateMessage("connecting"));
     this.read({ steal: true });
   }
 
   add(listener: Listener): void {
     this.listeners.add(listener);
-    listener.onState?.(this.state);
+    listener.onState?.(this.state, this.missing);
   }
 
   /** Returns true if this was the last listener, and the stream has ended. */
@@ -138,13 +150,17 @@ class Stream implements Source {
     this.hear(message);
   }
 
-  private tellState(state: StreamState): void {
-    this.tell({ state, place: this.place });
+  private stateMessage(state: StreamState, missing = this.missing): Message {
+    return { state, missing, place: this.place };
+  }
+
+  private tellState(state: StreamState, missing = this.missing): void {
+    this.tell(this.stateMessage(state, missing));
   }
 
   private hear(message: Message): void {
     if ("joined" in message) {
-      if (this.reads) this.tabs.postMessage({ state: this.state, place: this.place } satisfies Message);
+      if (this.reads) this.tabs.postMessage(this.stateMessage(this.state));
       return;
     }
     this.heardAt = Date.now();
@@ -153,9 +169,10 @@ class Stream implements Source {
     this.place = message.place;
     if ("batch" in message) {
       for (const listener of this.listeners) listener.onBatch(message.batch);
-    } else if (message.state !== this.state) {
+    } else if (message.state !== this.state || String(message.missing) !== String(this.missing)) {
       this.state = message.state;
-      for (const listener of this.listeners) listener.onState?.(message.state);
+      this.missing = message.missing;
+      for (const listener of this.listeners) listener.onState?.(message.state, message.missing);
       updateFreshness();
     }
   }
@@ -184,35 +201,44 @@ class Stream implements Source {
       if (isRefusal(why)) return this.tellState("refused");
       if (why === undefined) waitMs = 250;
       if (why instanceof Problem && why.status === 410) this.place = "end"; // the data was replaced, so the position is invalid
-      this.tellState("lost");
+      this.tellEnd(why);
+      if (this.state === "unavailable") waitMs = Math.min(waitMs, UNAVAILABLE_RETRY_MS);
       await sleep(waitMs);
     }
+  }
+
+  // The node ends a stream whose shards are all missing, and then refuses it.
+  private tellEnd(why: unknown): void {
+    const missing = why === undefined ? this.missing : asProblem(why).missingShards;
+    this.tellState(missing.length > 0 ? "unavailable" : "lost", missing);
   }
 
   // Until the connection ends.
   private async readOnce(signal: AbortSignal): Promise<void> {
     const path = withQuery(this.path, `follow=true&from=${this.place}`);
-    const answer = await ask(path, { headers: NDJSON, signal, cache: "no-store" });
-    const history = answer.headers.get("Crema-History");
+    const answer = await ask(path, { headers: { ...NDJSON, Prefer: "partial" }, signal, cache: "no-store" });
+    let missing = missingShardsOf(answer);
     // Without a position, events may have been missed. Tabs that consider the stream open must reload their data.
     if (this.place === "end" && this.silences < 2) this.tellState("connecting");
     this.place = answer.headers.get("Crema-From") ?? this.place;
-    if (this.silences < 2) this.tellState("open"); // a proxy may forward the headers and buffer the body
+    if (this.silences < 2) this.tellState("open", missing); // a proxy may forward the headers and buffer the body
     const waiting: string[] = [];
     let turn: ReturnType<typeof setTimeout> | undefined;
     const tellWaiting = () => {
       turn = undefined;
-      const batch = readLines(waiting.splice(0));
-      const last = batch.events.at(-1);
-      const before = history ? `${history}-` : ""; // a node may not know it while shard 0 is down
-      const place = last?.offset === undefined ? this.place : `${before}${last.offset + 1}`; // a view's row has none
-      this.tell(last ? { batch, place } : { heartbeat: true });
+      const lines = waiting.splice(0);
+      const last = lines.at(-1);
+      const place: string = (last && JSON.parse(last)._next) ?? this.place; // a view's row has none
+      this.tell(last ? { batch: readLines(lines), place } : { heartbeat: true });
     };
     try {
       for await (const lines of linesOf(answer)) {
         this.heardAt = Date.now();
-        if (this.state !== "open") this.tellState("open");
-        waiting.push(...lines);
+        for (const line of lines) {
+          if (isEvent(line)) waiting.push(line);
+          else missing = JSON.parse(line).missingShards;
+        }
+        if (this.state !== "open" || String(missing) !== String(this.missing)) this.tellState("open", missing);
         // Pages are drawn a few times a second, however much happens. No interval: in a hidden tab, it may run only once a minute.
         turn ??= setTimeout(tellWaiting, TURN_MS);
       }

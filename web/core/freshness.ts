@@ -8,8 +8,8 @@ import { heartbeatMs } from "./site";
 
 export interface Source {
   isCurrent(): boolean;
-  /** Whether the data of an unavailable shard is missing. Not defined for streams. */
-  isIncomplete?(): boolean;
+  /** The unavailable shards whose data it lacks. Not defined for streams: they also carry what the page does not show. */
+  missingShards?(): readonly number[];
   /** Called several times per heartbeat, to start due work. */
   tick(): void;
 }
@@ -19,17 +19,17 @@ export const CONFIRMED_FOR_MS = 1.5 * heartbeatMs;
 const TICK_MS = Math.min(1000, heartbeatMs / 4);
 
 export const isOutOfDate = signal(false);
-export const isIncomplete = signal(false);
+/** The unavailable shards that have data of this page, in ascending order. */
+export const missingShards = signal<readonly number[]>([]);
 
 const sources = new Set<Source>();
 let ticks: ReturnType<typeof setInterval> | undefined;
 
 /** To be called when a source has changed, so that the page need not wait for the next tick. */
 export function updateFreshness(): void {
-  isIncomplete.value = [...sources].some(source => source.isIncomplete?.());
-  // A stream needs all shards. While one is missing, frequent reads take its place.
-  const counted = [...sources].filter(source => !isIncomplete.peek() || source.isIncomplete);
-  isOutOfDate.value = counted.some(source => !source.isCurrent());
+  const missing = [...new Set([...sources].flatMap(source => source.missingShards?.() ?? []))].sort((a, b) => a - b);
+  if (String(missing) !== String(missingShards.peek())) missingShards.value = missing;
+  isOutOfDate.value = [...sources].some(source => !source.isCurrent());
 }
 
 export function tickSources(): void {

@@ -35,7 +35,7 @@ export const anyEventOf = (context: string) => ({
 export function useEvents(
   path: string | undefined,
   onBatch: (batch: Batch) => void,
-  onState?: (state: StreamState) => void,
+  onState?: (state: StreamState, missingShards: readonly number[]) => void,
 ): void {
   const latest = useRef({ onBatch, onState });
   latest.current = { onBatch, onState };
@@ -43,7 +43,7 @@ export function useEvents(
     if (path === undefined) return;
     return follow(path, {
       onBatch: batch => latest.current.onBatch(batch),
-      onState: state => latest.current.onState?.(state),
+      onState: (state, missingShards) => latest.current.onState?.(state, missingShards),
     });
   }, [path]);
 }
@@ -59,7 +59,7 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
   const latest = useRef(options);
   latest.current = options;
   const stream = path !== undefined && options.after ? (options.after.stream ?? "/events") : undefined;
-  const following = useRef<{ stream?: string | undefined; state?: StreamState }>({});
+  const following = useRef<{ stream?: string | undefined; state?: StreamState; missing?: string }>({});
   if (following.current.stream !== stream) following.current = { stream };
   // A refused read is retried after the token is entered or a user signs in.
   const token = path?.startsWith("/actuator/") ? managementToken.value : "";
@@ -92,10 +92,12 @@ export function useLoaded<T>(path: string | undefined, options: Options<T> = {})
       const { when } = options.after ?? {};
       if (batch.skipped > 0 || !when || batch.events.some(when)) reading.current?.changed();
     },
-    state => {
+    (state, missingShards) => {
       const wasAway = following.current.state !== undefined && following.current.state !== "open";
-      following.current.state = state;
-      if (state === "open" && wasAway) reading.current?.changed(); // events may have been missed
+      const { missing = String(missingShards) } = following.current;
+      following.current = { stream, state, missing: String(missingShards) };
+      // Events may have been missed. And only a read shows whether this data is in a shard that has gone or returned.
+      if ((state === "open" && wasAway) || missing !== String(missingShards)) reading.current?.changed();
     },
   );
   return [shown, () => reading.current?.again()];

@@ -21,6 +21,9 @@ interface Options {
   readonly key?: Command["key"];
 }
 
+export const missingShardsOf = ({ headers }: Response): readonly number[] =>
+  headers.get("Crema-Missing-Shards")?.split(",").map(Number) ?? [];
+
 async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
   const said = (await answer.json().catch(() => undefined)) ?? {};
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
@@ -29,7 +32,7 @@ async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
   // A gateway may answer with problem documents of its own. The node's own have a path as their type.
   const kind = String(said.type).match(/^(?:\/[^/]+)*\/problems\/([a-z-]+)$/)?.[1];
   const outcome = kind !== undefined && (said.outcome === "not-done" || method === "GET") ? "not-done" : "unknown";
-  return new Problem(answer.status, message, said.field, retryAfterMs, kind, said, outcome);
+  return new Problem(answer.status, message, said.field, retryAfterMs, kind, said, outcome, missingShardsOf(answer));
 }
 
 /**
@@ -84,21 +87,41 @@ export const versionOf = (row: object): string | undefined => versions.get(row);
 // Extracts the version and history id. A compressing proxy makes the ETag weak, and a weak one never matches.
 const versionIn = (tag: string | null) => tag?.match(/^(?:W\/)?"(\d+(?:-[0-9a-f]{16})?)[-"]/)?.[1];
 
-const partialAnswers = new WeakMap<AbortSignal, number>();
+interface PartialAnswers {
+  count: number;
+  /** For each shard, `count` after the last answer that lacked it. */
+  readonly lacked: Map<number, number>;
+}
+
+const partialAnswers = new WeakMap<AbortSignal, PartialAnswers>();
 
 /** How many of the reads with this signal lacked the part of an unavailable shard. */
-export const partialAnswersOf = (reader: AbortSignal): number => partialAnswers.get(reader) ?? 0;
+export const partialAnswersOf = (reader: AbortSignal): number => partialAnswers.get(reader)?.count ?? 0;
+
+/** The shards that its reads have lacked since partialAnswersOf() was `before`. */
+export const shardsMissedSince = (reader: AbortSignal, before: number): readonly number[] =>
+  [...(partialAnswers.get(reader)?.lacked ?? [])].filter(([, at]) => at > before).map(([shard]) => shard);
 
 /** Reads with this signal may be partial. The caller must show when they are. */
-export const acceptPartial = (reader: AbortSignal): void => void partialAnswers.set(reader, 0);
+export const acceptPartial = (reader: AbortSignal): void =>
+  void partialAnswers.set(reader, { count: 0, lacked: new Map() });
+
+/** As ask(). The answer may be partial if `reader` accepts that. */
+export async function askFor(reader: AbortSignal | undefined, path: string, init: RequestInit): Promise<Response> {
+  const partial = reader && partialAnswers.get(reader);
+  if (!partial) return ask(path, init);
+  const answer = await ask(path, { ...init, headers: { ...init.headers, Prefer: "partial" } });
+  const missing = missingShardsOf(answer);
+  if (missing.length > 0) ++partial.count;
+  for (const shard of missing) partial.lacked.set(shard, partial.count);
+  return answer;
+}
 
 /** How many changes of reference data were answered before all shards had confirmed them. */
 export const changesWithPendingShards = signal(0);
 
 async function answerOf<T>(path: string, init: RequestInit, reader?: AbortSignal): Promise<T> {
-  const answer = await ask(path, init);
-  if (reader && partialAnswers.has(reader) && answer.headers.has("Crema-Missing-Shards"))
-    partialAnswers.set(reader, partialAnswersOf(reader) + 1);
+  const answer = await askFor(reader, path, init);
   if (answer.headers.has("Crema-Pending-Shards")) ++changesWithPendingShards.value;
   if (answer.status === 204) return undefined as T;
   const data = await answer.json().catch(why => {
@@ -130,8 +153,7 @@ const carry = <T>(command: Command) =>
 async function look<T>(path: string, given?: AbortSignal): Promise<T> {
   const limit = AbortSignal.timeout(ANSWERED_WITHIN_MS);
   const signal = given ? AbortSignal.any([given, limit]) : limit;
-  const headers = given && partialAnswers.has(given) ? { ...accept, Prefer: "partial" } : accept;
-  return answerOf<T>(path, { headers, signal }, given).catch(why => {
+  return answerOf<T>(path, { headers: accept, signal }, given).catch(why => {
     throw limit.aborted && !given?.aborted ? new Problem(0, "") : why;
   });
 }

@@ -15,6 +15,8 @@ export class Problem extends Error {
     /** The whole response body. For example, health returns its report with a 503. */
     readonly answer?: unknown,
     readonly outcome: Exclude<Outcome, "done"> = "unknown",
+    /** The unavailable shards that the request needed. */
+    readonly missingShards: readonly number[] = [],
   ) {
     super(message);
   }

@@ -2,7 +2,7 @@
 
 import type { Signal } from "@preact/signals";
 import { addSource, CONFIRMED_FOR_MS, isHidden, type Source, updateFreshness } from "./freshness";
-import { acceptPartial, partialAnswersOf } from "./node";
+import { acceptPartial, partialAnswersOf, shardsMissedSince } from "./node";
 import { asProblem, type Problem } from "./problem";
 import { heartbeatMs } from "./site";
 import { throttled } from "./throttled";
@@ -18,7 +18,7 @@ export const LOADING: Loaded<never> = { data: undefined, problem: undefined, loa
 
 const AT_MOST_EVERY_MS = 400; // however many events come
 const VIEWS_FOLLOW_MS = 1000; // views are built a moment after the events, so they are read once more
-const PARTIAL_EVERY_MS = 2000; // no events come while a shard is missing
+const PARTIAL_EVERY_MS = 2000; // the return of a shard need not bring an event
 
 /** It says nothing about the data, unlike "not found" or "forbidden". */
 const isFailure = ({ status, isTransient }: Problem) => isTransient || status === 429 || status >= 500;
@@ -30,7 +30,7 @@ export class Reading<T> implements Source {
   private askedAt = Date.now();
   private confirmedAt = Date.now();
   private hasChanged = false; // since the last periodic read, which covers views that lag longer
-  private isPartial = false;
+  private missing: readonly number[] = [];
   private retry: ReturnType<typeof setTimeout> | undefined;
   private late: ReturnType<typeof setTimeout> | undefined;
 
@@ -71,19 +71,21 @@ export class Reading<T> implements Source {
   isCurrent(): boolean {
     const { data, problem } = this.shown.peek();
     if (data === undefined) return true; // the page shows a loading or error state
+    if (problem?.missingShards.length) return true; // the node answers, and the page names what is missing
     return problem ? !isFailure(problem) : Date.now() - this.confirmedAt < CONFIRMED_FOR_MS;
   }
 
-  isIncomplete(): boolean {
-    return this.isPartial;
+  missingShards(): readonly number[] {
+    return this.missing;
   }
 
   tick(): void {
     const { problem } = this.shown.peek();
     const isRefused = problem?.status === 401 || problem?.status === 403; // until somebody signs in
     if (this.answered < this.asked || isRefused) return;
-    const isFollowed = this.isFollowed() && !problem && !this.isPartial;
-    const everyMs = this.isPartial ? Math.min(PARTIAL_EVERY_MS, heartbeatMs) : heartbeatMs;
+    const isPartial = this.missing.length > 0;
+    const isFollowed = this.isFollowed() && !problem && !isPartial;
+    const everyMs = isPartial ? Math.min(PARTIAL_EVERY_MS, heartbeatMs) : heartbeatMs;
     if (isFollowed) this.confirmedAt = Date.now();
     if ((isFollowed && !this.hasChanged) || isHidden() || Date.now() - this.askedAt < everyMs) return;
     this.hasChanged = false;
@@ -102,7 +104,7 @@ export class Reading<T> implements Source {
     if (turn < this.answered || this.end.aborted) return; // a later request was answered first
     this.answered = turn;
     this.confirmedAt = askedAt;
-    if (!next.problem) this.isPartial = partialAnswersOf(this.end) > partialBefore;
+    this.missing = next.problem?.missingShards ?? shardsMissedSince(this.end, partialBefore);
     this.shown.value = next;
     updateFreshness();
     clearTimeout(this.retry);

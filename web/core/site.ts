@@ -14,6 +14,9 @@ export const systemName = written.system ?? "";
 /** The modules that the program has. */
 export const moduleNames = written.modules?.split(" ") ?? [];
 
+/** By shard. A shard that belongs to no microservice has no name. */
+export const microserviceNames = written.microservices?.split(",") ?? [];
+
 /** The codes that the node takes as a currency. */
 export const currencyCodes = written.currencies?.split(" ") ?? [];
 

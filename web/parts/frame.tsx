@@ -2,15 +2,14 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { downIn, useHealth } from "../console/health";
-import { isIncomplete, isOutOfDate } from "../core/freshness";
+import { isOutOfDate, missingShards } from "../core/freshness";
 import { useLoaded } from "../core/live";
 import { language, type Theme, theme } from "../core/preferences";
 import { href, place } from "../core/router";
 import { hasRole, loadSession, session, signInNeeded, signOut } from "../core/session";
 import { findPage, hidesSignOut, isListed, type Page } from "../pages";
 import { Act } from "./act";
-import { Notices } from "./notices";
+import { Notices, namesOfShards } from "./notices";
 import { say } from "./texts";
 import "./frame.css";
 
@@ -79,25 +78,16 @@ function Choices({ children }: { children?: ComponentChildren }) {
   );
 }
 
-/** Names the microservices that are down, if the node answers and that is the cause. */
-function ConsoleWarning({ otherwise }: { otherwise: string }) {
-  const { data, problem } = useHealth(2000).value;
-  const names = problem ? [] : downIn(data).map(({ name }) => name);
-  return <>{names.length > 0 ? say("microservicesDown", { names: names.join(", ") }) : otherwise}</>;
-}
-
 // The frame has a source of its own, so that a page without data also learns that the node is gone or the sign-in has expired.
 function OutOfDate({ hasPage }: { hasPage: boolean }) {
   const isSignedIn = !signInNeeded.value;
   const after = isSignedIn && hasRole("manager") ? { after: { when: () => false } } : {};
-  const isConsole = place.value.path.split("/")[0] === "console";
   useLoaded(session.value && "/session", { read: loadSession, ...after });
-  const warning = say(isOutOfDate.value ? "lost" : "incomplete");
+  const names = namesOfShards(missingShards.value);
+  const warning = isOutOfDate.value ? say("lost") : names && say("incomplete", { names });
   return (
-    <div role="status">
-      {(isOutOfDate.value || isIncomplete.value) && hasPage && (
-        <p class="lost">{isConsole ? <ConsoleWarning otherwise={warning} /> : warning}</p>
-      )}
+    <div role="status" class="warning-place">
+      {warning && hasPage && <p class="lost">{warning}</p>}
     </div>
   );
 }

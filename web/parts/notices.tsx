@@ -6,6 +6,7 @@ import { doneLate, waiting } from "../core/intents";
 import { changesWithPendingShards, Problem, resumeChanges } from "../core/node";
 import { language } from "../core/preferences";
 import type { Outcome } from "../core/problem";
+import { microserviceNames } from "../core/site";
 import { refusedInKorean, say } from "./texts";
 
 // The messages for intents with an unknown outcome (core/intents.ts).
@@ -15,8 +16,13 @@ const openEnds: Readonly<Record<string, "letGo" | "givenUp" | "interrupted">> = 
   interrupted: "interrupted",
 };
 
+/** "drink, sale", or "shard 2" where a shard belongs to no microservice. */
+export const namesOfShards = (shards: readonly number[]): string =>
+  [...new Set(shards.map(number => microserviceNames[number] || say("shard", { number })))].join(", ");
+
 /** The message for a problem. In Korean, the translated kind precedes the node's text. */
-export function reasonOf({ kind = "", message }: Problem): string {
+export function reasonOf({ kind = "", message, missingShards }: Problem): string {
+  if (missingShards.length > 0) return say("unavailable", { names: namesOfShards(missingShards) });
   const end = openEnds[kind];
   if (end) return say(end);
   const own = language.value === "ko" ? refusedInKorean[kind] : undefined;

@@ -70,7 +70,7 @@ interface Props<T> {
 }
 
 /**
- * Renders the data, or its loading or error state. While the node is unreachable, old data stays in place, since the user may be about to
+ * Renders the data, or its loading or error state. While the node or a shard is unreachable, old data stays in place, since the user may be about to
  * click on it. The frame reports the outage once for the whole page.
  */
 export function Shown<T>({ of, children, onRetry, empty, missing }: Props<T>) {
@@ -82,7 +82,7 @@ export function Shown<T>({ of, children, onRetry, empty, missing }: Props<T>) {
   return (
     <>
       {empty && Array.isArray(data) && data.length === 0 ? <Empty>{empty}</Empty> : children(data)}
-      {failure && problem.status !== 0 && <div class="beside">{failure}</div>}
+      {failure && problem.status !== 0 && problem.missingShards.length === 0 && <div class="beside">{failure}</div>}
     </>
   );
 }

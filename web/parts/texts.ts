@@ -68,13 +68,11 @@ export const say = texts({
     "연결이 끊어져 이 페이지는 최신 상태가 아닙니다. 계속 다시 시도합니다.",
   ],
   incomplete: [
-    "This page is incomplete: some of the data are unavailable. It keeps trying.",
-    "일부 데이터를 사용할 수 없어 이 페이지는 불완전합니다. 계속 다시 시도합니다.",
+    "This page is incomplete. Unavailable: {names}. It keeps trying.",
+    "이 페이지는 불완전합니다. 사용할 수 없는 부분: {names}. 계속 다시 시도합니다.",
   ],
-  microservicesDown: [
-    "This page is incomplete. Microservices that are down: {names}.",
-    "이 페이지는 불완전합니다. 다운된 마이크로서비스: {names}",
-  ],
+  unavailable: ["Unavailable: {names}.", "사용할 수 없는 부분: {names}."],
+  shard: ["shard {number}", "샤드 {number}"],
   signOut: ["Sign out", "로그아웃"],
   language: ["한국어", "English"],
   themeAuto: ["Colours: automatic", "색상: 브라우저 설정"],

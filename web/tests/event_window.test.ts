@@ -25,3 +25,11 @@ test("a larger batch is shown as a sample of its newest events for three seconds
   assert.deepEqual(look(window, 2999), { newest: 101, rows: 30, isSample: true });
   assert.deepEqual(look(window, 3000), { newest: 101, rows: 100, isSample: false });
 });
+
+test("a late event of a shard that has returned is shown, and a duplicate is not", () => {
+  const window = new EventWindow();
+  window.add(batch(50, 2), 0);
+  window.add(batch(7, 1), 0);
+  window.add(batch(51, 1), 0);
+  assert.deepEqual(look(window, 0), { newest: 7, rows: 3, isSample: false });
+});

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { signal } from "@preact/signals";
-import { follow, type StreamState } from "../core/events";
-import { isIncomplete, isOutOfDate, tickSources } from "../core/freshness";
+import { follow, type NodeEvent, type StreamState } from "../core/events";
+import { isOutOfDate, missingShards, tickSources } from "../core/freshness";
 import { Problem, read } from "../core/node";
 import { LOADING, type Loaded, Reading } from "../core/reading";
 import { loadSession, session, signInNeeded, signIns, signInWithToken } from "../core/session";
@@ -26,12 +26,13 @@ function clockOf(t: TestContext): (heartbeats: number) => void {
 
 /** Each request gets a head with this status, and then only what the test sends. */
 function streaming(status = 200) {
-  const node = { status, asked: [] as string[], send: (_: string) => {} };
+  const node = { status, asked: [] as string[], send: (_: string) => {}, end: () => {}, headers: {} };
   globalThis.fetch = async (path, init) => {
     node.asked.push(String(path));
-    if (node.status !== 200) return new Response("{}", { status: node.status });
+    if (node.status !== 200) return new Response("{}", { status: node.status, headers: node.headers });
     const start = (body: ReadableStreamDefaultController) => {
       node.send = text => body.enqueue(new TextEncoder().encode(text));
+      node.end = () => body.close();
       init?.signal?.addEventListener("abort", () => body.error(init.signal?.reason));
     };
     return new Response(new ReadableStream({ start }), { headers: { "Crema-From": "h-7" } });
@@ -150,13 +151,43 @@ test("an expired sign-in keeps the page's person until somebody signs in", async
 
 test("while a shard is missing, the page says so, and reads again although its stream is open", async t => {
   const pass = clockOf(t);
-  let headers: HeadersInit = { "Crema-Missing-Shards": "0" };
+  let headers: HeadersInit = { "Crema-Missing-Shards": "0, 3" };
   globalThis.fetch = async (_, init) =>
     Response.json(1, { headers, status: new Headers(init?.headers).get("Prefer") === "partial" ? 200 : 503 });
   reading(t, end => read("/drinks", end), true);
-  await until(() => isIncomplete.value);
+  await until(() => String(missingShards.value) === "0,3");
   await assert.rejects(read("/drinks"), { status: 503 }); // nothing would show that this one is partial
   headers = {};
   pass(0.5);
-  await until(() => !isIncomplete.value);
+  await until(() => missingShards.value.length === 0);
+});
+
+test("data whose shard is down is named as missing, and is not taken for a lost connection", async t => {
+  globalThis.fetch = async () => Response.json(1);
+  const { shown, it } = reading(t, end => read("/drinks", end), true);
+  await until(() => shown.value.data === 1);
+  globalThis.fetch = async () => Response.json({}, { status: 503, headers: { "Crema-Missing-Shards": "3" } });
+  it.again();
+  await until(() => String(missingShards.value) === "3");
+  assert.deepEqual([shown.value.data, isOutOfDate.value], [1, false]);
+});
+
+test("a stream goes on without a shard, warns no page, and resumes where the node said", async t => {
+  const node = streaming();
+  const states: string[] = [];
+  const events: NodeEvent[] = [];
+  const onState = (state: StreamState, missing: readonly number[]) => states.push(`${state} ${missing}`);
+  t.after(follow("/events", { onBatch: batch => events.push(...batch.events), onState }));
+  await until(() => states.at(-1) === "open ");
+  node.send('{"missingShards":[3]}\n{"offset":8,"_next":"h-9,3:3"}\n');
+  await until(() => events.length > 0);
+  assert.deepEqual([events, states.at(-1)], [[{ offset: 8 }], "open 3"]);
+  Object.assign(node, { status: 503, headers: { "Crema-Missing-Shards": "2, 3" } });
+  node.end();
+  await until(() => states.at(-1) === "unavailable 2,3");
+  assert.equal(node.asked[1], "/events?follow=true&from=h-9,3:3");
+  assert.deepEqual([isOutOfDate.value, missingShards.value], [false, []]);
+  node.status = 200;
+  await until(() => states.at(-1) === "open ");
+  assert.ok(!states.some(state => state.startsWith("lost")));
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Bulkhead, ContextState, Microservice } from "../console/answers";
+import type { Bulkhead, Condition, ContextState, Microservice } from "../console/answers";
 import { type AskCounts, askRates, groupsOf } from "../console/overview/graph";
 import { layOut, type Rectangle } from "../console/overview/layout";
 
@@ -10,6 +10,10 @@ const microservice = (status: Microservice["status"], ...contexts: string[]) =>
   ({ name: contexts[0], status, contexts }) as Microservice;
 
 const groups = groupsOf({
+  conditions: [
+    { type: "DiskFull", subject: "order", severity: "critical" },
+    { type: "StepStuck", subject: "payment", severity: "critical" },
+  ] as Condition[],
   contexts: [
     context("order", [
       { name: "payment", asks: true },
@@ -33,6 +37,12 @@ test("contexts are grouped by microservice, and timers are no backlog", () =>
   assert.deepEqual(
     groups.map(group => group.boxes.map(({ name, state, waiting }) => `${name} ${state} ${waiting}`)),
     [["order running 0", "payment running 0"], ["drink unavailable 5"], ["sale running 0"]],
+  ));
+
+test("a box has the conditions of its context, and not those of a node with its name", () =>
+  assert.deepEqual(
+    boxes.filter(box => box.severity).map(box => box.name),
+    ["payment"],
   ));
 
 test("an arrow says whether it is blocked, and whether its rate is that of several askers", () =>

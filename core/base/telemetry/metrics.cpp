@@ -27,6 +27,12 @@ using families = std::map<std::string, prometheus::Family<T>*, std::less<>>;
 
 }  // namespace
 
+std::string_view reading::label(std::string_view named) const noexcept {
+  for (const auto& [key, text] : of)
+    if (key == named) return text;
+  return {};
+}
+
 void counter::add(double n) const noexcept {
   if (impl_ != nullptr) static_cast<prometheus::Counter*>(impl_)->Increment(n);
 }

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -55,6 +56,9 @@ struct reading {
     std::uint64_t cumulative_samples;
   };
   std::vector<bucket> buckets = {};
+
+  /// Empty if it has none of this name.
+  std::string_view label(std::string_view named) const noexcept;
 };
 
 class metrics {

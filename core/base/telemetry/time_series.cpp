@@ -1,6 +1,7 @@
 #include "core/base/telemetry/time_series.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 
 namespace crema::telemetry {
@@ -9,24 +10,7 @@ namespace {
 
 constexpr double unknown = std::numeric_limits<double>::quiet_NaN();
 
-time_series::point nothing_known() {
-  time_series::point p;
-  p.fill(unknown);
-  return p;
-}
-
 double& at(time_series::point& p, time_series::series_id f) { return p[static_cast<std::size_t>(f)]; }
-
-std::string_view label(const reading& r, std::string_view name) noexcept {
-  const auto found = std::find_if(r.of.begin(), r.of.end(), [&](const auto& l) { return l.first == name; });
-  return found == r.of.end() ? std::string_view() : found->second;
-}
-
-// Excludes event streams, whose duration is up to the reader, and operator requests.
-bool is_a_customers(std::string_view route) noexcept {
-  return route != "unmatched" && !route.ends_with("/events") && route.find("/actuator/") == std::string_view::npos &&
-         route.find("/ui/") == std::string_view::npos;
-}
 
 void add_buckets(std::vector<reading::bucket>& to, const std::vector<reading::bucket>& more) {
   if (to.empty()) to.resize(more.size());
@@ -51,17 +35,42 @@ double quantile(double q, const std::vector<reading::bucket>& now, const std::ve
 
 }  // namespace
 
+bool is_customer_route(std::string_view route) noexcept {
+  return route != "unmatched" && !route.ends_with("/events") && route.find("/actuator/") == std::string_view::npos &&
+         route.find("/ui/") == std::string_view::npos;
+}
+
+time_series::point time_series::nothing_known() noexcept {
+  point p;
+  p.fill(unknown);
+  return p;
+}
+
+void time_series::shown::add(const shown& other) {
+  if (other.points.size() > points.size()) points.insert(points.begin(), other.points.size() - points.size(), nothing_known());
+  auto to = points.end() - std::ssize(other.points);
+  for (const auto& p : other.points) {
+    for (std::size_t i = 0; i < p.size(); ++i) {
+      const auto id = static_cast<series_id>(i);
+      const bool is_duration = id == series_id::p50_ms || id == series_id::p99_ms || id == series_id::commit_ms;
+      auto& own = (*to)[i];
+      own = is_duration || std::isnan(own) || std::isnan(p[i]) ? std::fmax(own, p[i]) : own + p[i];
+    }
+    ++to;
+  }
+}
+
 void time_series::take_request(const reading& r, std::string_view route, totals& t) const {
   const bool is_ours = system_.empty() || (route.starts_with("/" + system_ + "/"));
-  if (!is_ours || !is_a_customers(route)) return;
+  if (!is_ours || !is_customer_route(route)) return;
   if (r.name == "crema_http_request_seconds") return add_buckets(t.request_seconds, r.buckets);
   t.requests += r.value;
-  if (label(r, "status").starts_with('5')) t.failures += r.value;
+  if (r.label("status").starts_with('5')) t.failures += r.value;
 }
 
 void time_series::take(const reading& r, totals& t, point& p) const {
-  if (r.name == "crema_http_requests_total" || r.name == "crema_http_request_seconds") return take_request(r, label(r, "route"), t);
-  if (label(r, "system") != system_) return;
+  if (r.name == "crema_http_requests_total" || r.name == "crema_http_request_seconds") return take_request(r, r.label("route"), t);
+  if (r.label("system") != system_) return;
   if (r.name == "crema_journal_commit_seconds") {
     t.commits += static_cast<double>(r.count);
     t.commit_seconds += r.value;
@@ -70,7 +79,12 @@ void time_series::take(const reading& r, totals& t, point& p) const {
   if (r.name == "crema_restarts_total") t.restarts += r.value;
   if (r.name == "crema_dead_letters_total") t.dead_letters += r.value;
   if (r.name == "crema_active_aggregates") at(p, series_id::active) += r.value;
-  if (r.name == "crema_mailbox_depth" || r.name == "crema_journal_queue") at(p, series_id::queue) += r.value;
+  if (r.name == "crema_journal_queue") at(p, series_id::queue) += r.value;
+  if (r.name == "crema_mailbox_depth" || r.name == "crema_outbox_depth") {  // a message that is being delivered is in both
+    auto& counted = t.messages[r.of];
+    at(p, series_id::queue) += std::max(0.0, r.value - counted);
+    counted = std::max(counted, r.value);
+  }
 }
 
 void time_series::compare(const totals& now, const totals& before, double seconds, point& p) {

@@ -1,12 +1,13 @@
 // A time series of one system's key metrics: the last hour, at five-second intervals. For operators without a metrics server.
 //
-// The metrics sampler (app/serve/serve.cpp) calls add(), so requests never wait for it. Kept only in memory. Thread-safe.
+// The metrics sampler (app/serve/running_node.cpp) calls add(), so requests never wait for it. Kept only in memory. Thread-safe.
 #pragma once
 
 #include <array>
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -21,6 +22,9 @@ struct process_usage {
   double memory_bytes = 0;
   double cpu_seconds = 0;  ///< of all threads, since its start
 };
+
+/// Excludes event streams, whose duration is up to the reader, and operators' requests.
+bool is_customer_route(std::string_view route) noexcept;
 
 class time_series {
  public:
@@ -45,6 +49,7 @@ class time_series {
   static constexpr std::array<std::string_view, 12> names{"requests", "failures", "p50Ms",    "p99Ms",       "commitMs", "events",
                                                           "queue",    "active",   "restarts", "deadLetters", "memoryMB", "cpuPercent"};
   using point = std::array<double, names.size()>;  ///< NaN: not known
+  static point nothing_known() noexcept;
 
   struct moment {
     std::int64_t wall_ms = 0;
@@ -53,6 +58,9 @@ class time_series {
   struct shown {
     std::int64_t to_ms = 0;     ///< when the last point was taken
     std::vector<point> points;  ///< the oldest first
+
+    /// Adds those of another node, with their last points aligned. Of durations, the longer one stays.
+    void add(const shown& other);
   };
 
   /// `system`: its label in metrics, and the first segment of its paths; empty: it is the only one.
@@ -69,6 +77,7 @@ class time_series {
   struct totals {
     double requests = 0, failures = 0, commits = 0, commit_seconds = 0, restarts = 0, dead_letters = 0, events = 0, cpu_seconds = 0;
     std::vector<reading::bucket> request_seconds = {};
+    std::map<labels, double> messages = {};  // that wait, by receiver
   };
   void take(const reading& r, totals& t, point& p) const;
   void take_request(const reading& r, std::string_view route, totals& t) const;

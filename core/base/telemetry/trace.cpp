@@ -1,6 +1,9 @@
 #include "core/base/telemetry/trace.hpp"
 
 #include <algorithm>
+#include <limits>
+
+#include "core/base/telemetry/span_excerpt.hpp"
 
 namespace crema::telemetry {
 
@@ -9,7 +12,7 @@ trace_ring::trace_ring(const trace_settings& s) : settings_(s), shard_spans_max_
 void trace_ring::record(span s, bool marked) {
   if (shard_spans_max_ == 0) return;
   s.start_us += settings_.wall_ahead_us;
-  auto& to = shards_[shard_of(s.context, s.failed || marked)];
+  auto& to = shards_[shard_of(s.context.trace_id, s.failed || marked)];
   const std::lock_guard lock(to.mutex);
   ++to.fresh;
   if (to.spans.size() < shard_spans_max_) {
@@ -49,10 +52,35 @@ std::vector<span> trace_ring::find(const std::function<bool(const span&)>& match
   return found;
 }
 
-bool trace_ring::has_all_failures(const trace_context& of, std::int64_t since_us) const {
-  const auto& s = shards_[shard_of(of, true)];
-  const std::lock_guard lock(s.mutex);
-  return shard_spans_max_ > 0 && s.evicted_until_us < since_us;
+span_excerpt trace_ring::excerpt(const span_query& wanted) const {
+  span_excerpt e;
+  e.spans = find([&](const span& s) {
+    return wanted.traces.contains(s.context.trace_id) || (s.id == wanted.id && s.kind == wanted.kind && s.where == wanted.context);
+  });
+  for (const auto& trace : wanted.traces) {  // after the spans, so that no eviction goes unnoticed
+    const auto& s = shards_[shard_of(trace, true)];
+    const std::lock_guard lock(s.mutex);
+    if (shard_spans_max_ == 0 || s.evicted_until_us)
+      e.evicted_until_us[trace] = s.evicted_until_us.value_or(std::numeric_limits<std::int64_t>::max());
+  }
+  const std::lock_guard lock(periods_mutex_);
+  for (const auto& [number, period] : periods_) e.periods.push_back(period);
+  return e;
+}
+
+std::uint64_t trace_ring::begin_period(std::uint16_t of_shard, std::uint64_t first_sequence, std::int64_t now_us) {
+  const std::lock_guard lock(periods_mutex_);
+  periods_[++last_period_] = {.shard = of_shard, .first_sequence = first_sequence, .began_us = now_us + settings_.wall_ahead_us};
+  return last_period_;
+}
+
+void trace_ring::end_period(std::uint64_t number, std::uint64_t end_sequence, std::int64_t now_us) {
+  const std::lock_guard lock(periods_mutex_);
+  auto& ended = periods_.at(number);
+  ended.end_sequence = end_sequence;
+  ended.ended_us = now_us + settings_.wall_ahead_us;
+  const auto has_ended = [](const auto& p) { return p.second.ended_us != leader_period().ended_us; };
+  if (periods_.size() > periods_max) periods_.erase(std::ranges::find_if(periods_, has_ended));
 }
 
 trace_ring::taken trace_ring::take_new(std::size_t limit) {

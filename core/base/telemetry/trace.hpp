@@ -1,4 +1,4 @@
-// A bounded ring of recent spans, read by /actuator/traces and the exporter.
+// A bounded ring of recent spans, read by /actuator/traces, causal trees and the exporter.
 //
 // When a span ends, it is kept if its trace is sampled, or if it failed or was slow. Failure and slowness propagate to callers, so the
 // whole path from the request to the cause is kept. Spans about failures have shards of their own, so healthy traffic cannot evict them.
@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -18,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/telemetry/leader_period.hpp"
 #include "core/base/telemetry/trace_context.hpp"
 
 namespace crema::telemetry {
@@ -45,6 +47,9 @@ struct trace_settings {
   std::int64_t wall_ahead_us = 0;             ///< wall time less steady time: places all spans of a process on one line
 };
 
+struct span_excerpt;
+struct span_query;
+
 class trace_ring {
  public:
   explicit trace_ring(const trace_settings& s);
@@ -60,8 +65,11 @@ class trace_ring {
   std::vector<span> recent(std::size_t limit, std::string_view trace_id) const;
   /// In the order of their ends. `matches` runs under a lock.
   std::vector<span> find(const std::function<bool(const span&)>& matches) const;
-  /// Whether the ring still has every failed or marked span of this trace that ended at `since_us` (wall clock) or later.
-  bool has_all_failures(const trace_context& of, std::int64_t since_us) const;
+  span_excerpt excerpt(const span_query& wanted) const;
+
+  /// Notes a leader_period, and returns its number for end_period(). Times are from the steady clock. Only the latest are kept.
+  std::uint64_t begin_period(std::uint16_t of_shard, std::uint64_t first_sequence, std::int64_t now_us);
+  void end_period(std::uint64_t number, std::uint64_t end_sequence, std::int64_t now_us);
 
   struct taken {
     std::vector<span> spans;
@@ -71,7 +79,7 @@ class trace_ring {
   taken take_new(std::size_t limit);
 
  private:
-  static constexpr std::size_t shards = 16;
+  static constexpr std::size_t shards = 16, periods_max = 1024;
   struct shard {
     mutable std::mutex mutex;
     std::vector<span> spans;
@@ -79,13 +87,16 @@ class trace_ring {
     std::uint64_t fresh = 0;                       ///< not taken yet; more than it holds: lost
     std::optional<std::int64_t> evicted_until_us;  ///< the latest end of an evicted span
   };
-  static std::size_t shard_of(const trace_context& t, bool of_failures) noexcept {
-    return t.trace_id[15] % shards + (of_failures ? shards : 0);
+  static std::size_t shard_of(const std::array<std::uint8_t, 16>& trace, bool of_failures) noexcept {
+    return trace[15] % shards + (of_failures ? shards : 0);
   }
 
   const trace_settings settings_;
   const std::size_t shard_spans_max_;
   std::array<shard, 2 * shards> shards_;
+  mutable std::mutex periods_mutex_;  // guards the next two
+  std::map<std::uint64_t, leader_period> periods_;
+  std::uint64_t last_period_ = 0;
 };
 
 }  // namespace crema::telemetry

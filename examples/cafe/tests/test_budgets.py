@@ -39,7 +39,7 @@ def check_that_others_are_served(cafe, budget):
     assert sells(Client(cafe, WIFI, cafe.barista))
     assert Client(cafe, ELSEWHERE, GUEST).ask("POST", "/orders", cafe.coffees).status == 201
     assert exceeded_budgets(cafe)[budget] == WIFI
-    assert cafe.get("/actuator/health").json()["status"] == "DEGRADED"
+    assert cafe.get("/actuator/health").json()["components"]["budgets"]["status"] == "UP", "a stranger must not turn health red"
 
 
 def count_closed(sockets):

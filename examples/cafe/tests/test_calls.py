@@ -50,7 +50,7 @@ def test_a_refused_key_is_named_and_the_node_stays_ready(paying_node, sandbox):
     failing_calls(node, 1)
     for told in (operate(node, "health"), operate(node, "calls", "list")):
         assert "refuses the credentials of stripe.apiKeyFile" in told and "sk_test_revoked" not in told
-    for path in ("/actuator/health", "/actuator/calls", "/actuator/outbox", "/actuator/schedules"):
+    for path in ("/actuator/health", "/actuator/conditions", "/actuator/calls", "/actuator/outbox", "/actuator/schedules"):
         check_against_openapi(node, path)
     assert "reconciliation" in operate(node, "schedules")
 
@@ -120,7 +120,7 @@ def test_an_operator_resumes_calls_that_a_restore_has_paused(paying_node, sandbo
     assert run("restore", tmp_path / "backup", "--data", tmp_path / "restored" / "data", binary=CAFE).returncode == 0
     sandbox.faults(fail=1)  # so the reconciliation does not resume them
     node = paying_node("stripe", name="restored")
-    assert "stripe: calls are paused after a restore" in operate(node, "health")
+    assert "Calls to stripe are paused after a restore" in operate(node, "health")
     operate(node, "calls", "resume")
     wait_until(lambda: node.get("/actuator/calls").json()["services"][0]["state"] == "running", what="resumed calls")
     assert "paused" not in operate(node, "health")

@@ -24,8 +24,8 @@ def column(name):
 def copied(*nodes):
     """Waits until the database has everything."""
     def have_copied():
-        components = (component for node in nodes for component in node.get("/actuator/health").json()["components"].items())
-        told = [copy for name, copy in components if name.startswith("viewCopy")]  # only the leader of a shard has one
+        copies = filter(None, (node.get("/actuator/health").json()["components"].get("viewCopy") for node in nodes))  # only leaders have one
+        told = [of_shard for copy in copies for of_shard in copy.get("shards", {0: copy}).values()]
         return told and all(copy["connected"] and copy["behind"] == 0 for copy in told)
     wait_until(have_copied, 30, "the copy")
 

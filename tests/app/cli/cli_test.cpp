@@ -108,9 +108,9 @@ TEST_CASE("cli: a flag overrides its environment variable in every command") {
       if (words.front() == "forget") words.emplace_back("--list");
       if (words.back() == "drop" || words.back() == "replay") words.emplace_back("--all");
       CHECK_THAT(crema(words).err, Contains("No crema answers at http://127.0.0.1:1 "));
-      canned_node node("404 Not Found", "{}");
+      canned_node node("400 Bad Request", "{}");
       words.insert(words.end(), {"--url", node.url(), "--token", "of-the-flag"});
-      REQUIRE_THAT(crema(words).err, Contains(node.url() + " answered 404"));
+      REQUIRE_THAT(crema(words).err, Contains(node.url() + " answered 400"));
       CHECK_THAT(node.request(), Contains("Bearer of-the-flag"));
     } else if (help.find("Env:CREMA_CONFIG") != std::string::npos) {
       ++reading;
@@ -381,7 +381,7 @@ TEST_CASE("cli: one actor is shown with its mailbox, and with the way to its sta
                                "make_drink    message  2 s\n"
                                "cancel_drink  request  0.3 s\n"
                                "… and 1 more\n"));
-  CHECK_THAT(one.out, Contains("Its state: " + node.url() + "/ui/console/supervision/drink/17\nIts trace: crema trace drink/17\n"));
+  CHECK_THAT(one.out, Contains("Its state: " + node.url() + "/ui/console?aggregate=drink/17\nIts trace: crema trace drink/17\n"));
   canned_node passive("200 OK", R"({"actors": [], "more": 0, "contexts": [], "stuck": []})");
   CHECK_THAT(crema({"actors", "drink/17", "--url", passive.url()}).out, Contains("drink/17 is not active.") && Contains("Its trace"));
 }
@@ -521,6 +521,23 @@ TEST_CASE("cli: events are printed one per line, without terminal control charac
   CHECK(gone.code == 1);
   CHECK_THAT(gone.err, Contains("answered 410: It is of another history."));
   CHECK_THAT(asked.request(), Contains("GET /events?from=00000000000feed1-8 HTTP/1.1"));
+}
+
+TEST_CASE("cli: events go on without a missing shard and say so, but JSON keeps its order") {
+  const std::string body =
+      "{\"missingShards\":[1],\"detail\":\"Shard 1 is unavailable.\"}\n"
+      "{\"eventType\":\"Made\",\"timestamp\":\"20210119130200\",\"offset\":8,\"context\":\"drink\",\"_next\":\"9,1:4\"}\n";
+  canned_node node("200 OK", body);
+  const auto r = crema({"events", "--url", node.url()});
+  CHECK(r.code == 1);
+  CHECK(r.out == "8  2021-01-19 13:02:00  drink  Made\n");
+  CHECK_THAT(r.err, Contains("Shard 1 is unavailable.") && Contains("This is incomplete. Continue with --from 9,1:4"));
+  CHECK_THAT(node.request(), Contains("Prefer: partial"));
+  for (const std::string from : {"9", "9,1:4"}) {
+    canned_node asked("200 OK", "");
+    CHECK(crema({"events", "--json", "--from", from, "--url", asked.url()}).code == 0);
+    CHECK((asked.request().find("Prefer: partial") != std::string::npos) == (from != "9"));
+  }
 }
 
 TEST_CASE("cli: pending messages are grouped by reason, with advice for the first") {

@@ -54,7 +54,7 @@ TEST_CASE("cli: causal trees with zero duration, with long waits, and with missi
     "steps":[{"aggregate":"a/1","cause":"request","state":"recorded","events":[],"handledMs":0,"steps":[]}]})");
   CHECK(drawn_tree(one, {60, false}) ==
         "2021-02-25T04:28:24.716Z, 0 ms\na/1  no change      +0 ms  #\n\n"
-        "The trace is truncated: older conversations or late messages are missing.\n");
+        "The trace is truncated: it lacks older conversations, late messages, or the steps of a microservice that is down.\n");
   one["steps"][0]["steps"] = json::parse(R"([{"aggregate":"a/1","cause":"timer","state":"recorded","message":"ring","handledMs":90000,
     "queuedMs":90000,"events":["Rung"],"steps":[]}])");
   CHECK_THAT(drawn_tree(one, {60, false}), Contains("`- a/1  timer ring -> Rung    +90.0 s"));
@@ -70,10 +70,11 @@ TEST_CASE("cli: a refused request is drawn with its marks, and with a warning if
   const auto refused =
       json::parse(R"({"steps":[{"aggregate":"a/1","cause":"request","state":"refused","message":"buy","marksComplete":false,
     "marks":[{"kind":"queue","count":1,"durationMs":40},{"kind":"refusal","count":1,"note":"Too many requests wait for 'b'."}],"steps":[]}]})");
-  CHECK_THAT(drawn_tree(refused, {60, false}), Catch::EndsWith("\na/1  buy [refused]\n"
-                                                               "   ! waited in a queue for 40 ms\n"
-                                                               "   ! refused: Too many requests wait for 'b'.\n"
-                                                               "Failures may be missing: this node does not have all spans.\n"));
+  CHECK_THAT(drawn_tree(refused, {60, false}),
+             Catch::EndsWith("\na/1  buy [refused]\n"
+                             "   ! waited in a queue for 40 ms\n"
+                             "   ! refused: Too many requests wait for 'b'.\n"
+                             "Failures may be missing: a node does not answer, or no longer has its spans.\n"));
 }
 
 TEST_CASE("cli: in a causal tree's Mermaid diagram, partners reply before their caller records its event") {

@@ -1,13 +1,15 @@
 // The system's consistency checks, live. Each book is an invariant with two sides.
 
 import { number, parseTime } from "../../core/format";
+import { missingShards } from "../../core/freshness";
 import { useLoaded } from "../../core/live";
 import { href } from "../../core/router";
 import { Empty, Shown } from "../../parts/shown";
 import { Slot } from "../../parts/slot";
-import { type Column, Table } from "../../parts/table";
+import type { Column } from "../../parts/table";
 import { Badge, Time } from "../../parts/values";
 import type { Book, CountedBooks, Difference } from "../answers";
+import { Rows } from "../rows";
 import { say as title } from "../texts";
 import { Verdict, type VerdictProps } from "../verdict";
 import { say, translated } from "./texts";
@@ -15,6 +17,7 @@ import "./books.css";
 
 /** Summarizes all books in one sentence, which claims no more than each book does. */
 export function agreementOf({ books }: Pick<CountedBooks, "books">): VerdictProps {
+  if (missingShards.value.length > 0) return { tone: "busy", text: say("incomplete") };
   const count = (status: string) => books.filter(book => book.status === status).length;
   const [broken, pending, all] = [count("broken"), count("pending"), books.length];
   if (broken > 0) return { tone: "bad", text: say("someBroken", { count: broken, all }) };
@@ -63,6 +66,7 @@ const tones = { balanced: "good", pending: "busy", broken: "bad" } as const;
 function stateOf({ status, open, broken, overdue }: Book): string {
   if (overdue && status === "pending") return say("notCompared");
   if (status === "balanced") return say("agrees");
+  if (status === "pending" && open === 0) return say("notCounted");
   return status === "broken" ? say("broken", { count: number(broken) }) : say("pending", { count: number(open) });
 }
 
@@ -87,12 +91,7 @@ function Differences({ book, at }: { book: Book; at: Date }) {
     { title: sides, class: "number", cell: ({ left, right }) => number(left - right) },
     { title: say("since"), cell: Since },
   ];
-  return (
-    <>
-      <Table rows={shown} keyOf={({ of }) => of} columns={columns} />
-      {more > 0 && <p class="muted">{say("more", { count: number(more) })}</p>}
-    </>
-  );
+  return <Rows rows={shown} keyOf={({ of }) => of} columns={columns} more={more} />;
 }
 
 function Side({ side }: { side: Book["left"] }) {

@@ -16,6 +16,11 @@ export const say = texts({
     "Books with recent differences: {count} of {all}. These may be work in progress.",
     "최근 차이가 생긴 장부: {all}개 중 {count}개. 진행 중인 일일 수 있습니다.",
   ],
+  incomplete: [
+    "A part of the system is unavailable, and is not counted. Differences may not be real.",
+    "시스템 일부를 사용할 수 없어 집계에서 빠졌습니다. 실제로는 차이가 없을 수 있습니다.",
+  ],
+  notCounted: ["not fully counted", "집계 미완료"],
   upTo: ["Counted up to event {event}", "이벤트 {event}번까지 집계"],
   behind: ["{count} more to count", "집계 대기 {count}건"],
   agrees: ["balanced", "일치"],
@@ -26,7 +31,6 @@ export const say = texts({
   underWay: ["pending", "진행 중"],
   where: ["Where", "대상"],
   since: ["Since", "발생"],
-  more: ["{count} more", "외 {count}건"],
   pendingMeans: [
     "A difference is pending for its first {seconds} s, because a payment is recorded just before its order.",
     "차이가 {seconds}초 미만이면 진행 중입니다. 결제는 주문보다 조금 먼저 기록됩니다.",

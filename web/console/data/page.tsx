@@ -14,6 +14,7 @@ import { Form } from "../../parts/form";
 import { Empty, Failure, Loading } from "../../parts/shown";
 import type { Info } from "../answers";
 import { say as title } from "../texts";
+import { PersonalData } from "./erasures";
 import { inputOf } from "./fields";
 import { activeFilters, Filters, sortOf } from "./filters";
 import { RowList } from "./list";
@@ -96,6 +97,7 @@ function Collections({ collections }: Declaration) {
           <Card key={collection.name} collection={collection} isUnused={unused.includes(collection.name)} />
         ))}
       </ul>
+      <PersonalData />
     </>
   );
 }

@@ -60,4 +60,5 @@ export const say = texts({
   ],
   trace: ["Causal tree", "원인과 결과 추적"],
   example: ["For example: {value}", "예: {value}"],
+  erasures: ["Erasures", "개인정보 삭제 요청"],
 });

@@ -4,17 +4,19 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { type Batch, type NodeEvent, readPastEvents, type StreamState } from "../../core/events";
 import { number, parseTime } from "../../core/format";
 import { useEvents, useLoaded, usePastEvents } from "../../core/live";
-import { read } from "../../core/node";
+import { acceptPartial, read } from "../../core/node";
 import { language } from "../../core/preferences";
 import { href, place, setQuery } from "../../core/router";
 import type { PageProps } from "../../pages";
 import { useDeclaration } from "../../parts/declared";
+import { namesOfShards } from "../../parts/notices";
 import { Empty, Failure, Loading } from "../../parts/shown";
 import { Head } from "../../parts/table";
 import { Badge, Payload } from "../../parts/values";
 import type { Info } from "../answers";
 import { madeBy } from "../principal";
 import { say as title } from "../texts";
+import { ConsumerGroups } from "./groups";
 import { say } from "./texts";
 import "./events.css";
 
@@ -46,8 +48,9 @@ export class EventWindow {
   private arrivals: readonly Arrival[] = [];
 
   add({ events, skipped }: Batch, at: number): void {
-    const last = this.newest[0]?.offset ?? 0;
-    const fresh = events.filter(event => event.offset > last).reverse(); // drops duplicates
+    // A low offset does not make a duplicate: it may be of a shard that has returned.
+    const known = new Set(this.newest.map(({ offset }) => offset));
+    const fresh = events.filter(({ offset }) => !known.has(offset)).reverse();
     this.newest = [...fresh, ...this.newest].slice(0, KEPT);
     this.missed += fresh.length + skipped;
     this.arrivals = [...this.arrivals, { at, count: fresh.length + skipped, skipped }];
@@ -185,6 +188,7 @@ function Stream({ filters }: { filters: string }) {
   const events = useMemo(() => new EventWindow(), []);
   const [, setTurn] = useState(0);
   const [state, setState] = useState<StreamState>("connecting");
+  const [missingShards, setMissingShards] = useState<readonly number[]>([]);
   const [opened, setOpened] = useState<number>();
   const redraw = () => setTurn(turn => turn + 1);
 
@@ -192,12 +196,16 @@ function Stream({ filters }: { filters: string }) {
     events.add(batch, Date.now());
     redraw();
   };
-  useEvents(filters ? `/events?${filters}` : "/events", receive, setState);
+  useEvents(filters ? `/events?${filters}` : "/events", receive, (now, missing) => {
+    setState(now);
+    setMissingShards(missing);
+  });
   // Past events are loaded after the subscription has started, so that no event falls between the two.
   const isConnecting = state === "connecting";
   useEffect(() => {
     if (isConnecting) return;
     const end = new AbortController();
+    acceptPartial(end.signal); // the stream says what is missing
     lately(filters, end.signal).then(
       past => {
         events.addPast(past);
@@ -236,6 +244,7 @@ function Stream({ filters }: { filters: string }) {
         {!events.isPaused && state === "open" && <Badge tone="good">{say("live")}</Badge>}
         <span>{say("rate", { count: number(perSecond, perSecond < 10 ? 1 : 0) })}</span>
         {isSample && <span class="busy">{say("sample")}</span>}
+        {missingShards.length > 0 && <span class="bad">{say("missing", { names: namesOfShards(missingShards) })}</span>}
       </p>
       {shown.length === 0 ? (
         <p class="empty">{say(filters ? "emptyFiltered" : "empty")}</p>
@@ -310,6 +319,7 @@ export default function Events({ rest }: PageProps) {
         <OneEvent offset={rest} />
       ) : (
         <>
+          <ConsumerGroups />
           <Filters />
           <Stream key={filters} filters={filters} />
         </>

@@ -16,6 +16,10 @@ export const say = texts({
     "Too many events to show: this is a sample of the newest.",
     "모두 보여 주기에는 너무 많아, 순간마다 가장 새로운 이벤트만 표본으로 보여 줍니다.",
   ],
+  missing: [
+    "Unavailable: {names}. The missing events will follow.",
+    "사용할 수 없는 부분: {names}. 빠진 이벤트는 나중에 표시됩니다.",
+  ],
   empty: [
     "No events yet. New events appear here automatically.",
     "아직 아무 일도 없었습니다. 이벤트가 생기면 자동으로 나타납니다.",

@@ -1,7 +1,8 @@
 // What the map shows: the contexts by microservice, and the arrows between them. Pure.
 
 import { grouped } from "../../core/grouped";
-import type { Bulkheads, Circuit, ContextState, Microservice } from "../answers";
+import type { Bulkheads, Circuit, Condition, ContextState, Microservice } from "../answers";
+import { aboutOf } from "./condition_types";
 
 export const kinds = ["asks", "messages", "notifications", "calls", "events"] as const;
 export type Kind = (typeof kinds)[number];
@@ -27,6 +28,8 @@ export interface Box {
   readonly waiting: number;
   readonly deadLetters: number;
   readonly circuit: Circuit;
+  /** Of the worst condition whose subject it is. */
+  readonly severity: Condition["severity"] | undefined;
   readonly arrows: readonly Arrow[];
 }
 
@@ -56,13 +59,14 @@ export function askRates(before: AskCounts | undefined, now: AskCounts): Record<
 }
 
 interface Reports {
+  readonly conditions: readonly Condition[];
   readonly contexts: readonly ContextState[];
   readonly microservices: readonly Microservice[];
   readonly bulkheads: Bulkheads | undefined;
   readonly asks: Readonly<Record<string, number>>;
 }
 
-export function groupsOf({ contexts, microservices, bulkheads, asks }: Reports): readonly Group[] {
+export function groupsOf({ conditions, contexts, microservices, bulkheads, asks }: Reports): readonly Group[] {
   const homeOf = (name: string) => microservices.find(one => one.contexts.includes(name));
   const states = new Map(contexts.map(({ name, state }) => [name, state]));
   const circuitOf = (name: string) => bulkheads?.circuitBreakers[name]?.state ?? "CLOSED";
@@ -97,6 +101,7 @@ export function groupsOf({ contexts, microservices, bulkheads, asks }: Reports):
       waiting: Math.max(0, outbox - timers),
       deadLetters,
       circuit: circuitOf(name),
+      severity: conditions.find(one => one.subject === name && aboutOf(one) === "context")?.severity,
       arrows: links.filter(link => states.has(link.name)).flatMap(link => arrowsOf(name, link)),
     }),
   );

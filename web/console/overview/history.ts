@@ -1,9 +1,8 @@
-// The node's time series for the last hour. Updates are incremental, so a page can stay open for days.
+// The time series of the system or of one process, for the last hour. Updates are incremental, so a page can stay open for days.
 
-import { type Signal, useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
-import { LOADING, type Loaded } from "../../core/live";
-import { asProblem, read } from "../../core/node";
+import { useMemo } from "preact/hooks";
+import { useLoaded } from "../../core/live";
+import { read, withQuery } from "../../core/node";
 import type { FigureHistory } from "../answers";
 
 const figures = [
@@ -29,6 +28,8 @@ export interface History {
   /** Seconds since 1970, one for each point. */
   readonly times: readonly number[];
   readonly series: Readonly<Record<Figure, Points>>;
+  /** The nodes that answered last. Undefined on a standalone node. */
+  readonly nodes?: readonly string[] | undefined;
 }
 
 const seriesOf = (pointsOf: (figure: Figure) => Points) =>
@@ -70,39 +71,19 @@ export function lastMinutes({ stepSeconds, times, series }: History, minutes: nu
 export const pointsSince = (elapsedMs: number, stepSeconds: number) =>
   Math.min(POINTS_MAX, Math.ceil(elapsedMs / 1000 / stepSeconds) + 1);
 
-export function useHistory(): Signal<Loaded<History>> {
-  const shown = useSignal<Loaded<History>>(LOADING);
-  useEffect(() => {
-    const end = new AbortController();
-    let next: ReturnType<typeof setTimeout> | undefined;
+/** Without `node`: the whole system. */
+export function useHistory(node: string) {
+  const readNewPoints = useMemo(() => {
+    let known = EMPTY;
     let readAt = Number.NEGATIVE_INFINITY;
-    const load = async () => {
-      const { data = EMPTY } = shown.peek();
-      const last = pointsSince(performance.now() - readAt, data.stepSeconds);
-      try {
-        const answer = await read<FigureHistory>(`/actuator/history?last=${last}`, end.signal);
-        readAt = performance.now();
-        shown.value = { data: append(data, answer), problem: undefined, loading: false };
-      } catch (why) {
-        if (end.signal.aborted) return;
-        shown.value = { data: shown.peek().data, problem: asProblem(why), loading: false };
-      }
-      if (!document.hidden) wait();
+    return async (path: string, end: AbortSignal): Promise<History> => {
+      const last = pointsSince(performance.now() - readAt, known.stepSeconds);
+      const answer = await read<FigureHistory>(withQuery(path, `last=${last}`), end);
+      readAt = performance.now();
+      known = { ...append(known, answer), nodes: answer.nodes };
+      return known;
     };
-    const wait = () => {
-      clearTimeout(next);
-      next = setTimeout(load, (shown.peek().data ?? EMPTY).stepSeconds * 1000);
-    };
-    const comeBack = () => {
-      if (!document.hidden) void load();
-    };
-    void load();
-    document.addEventListener("visibilitychange", comeBack);
-    return () => {
-      end.abort();
-      clearTimeout(next);
-      document.removeEventListener("visibilitychange", comeBack);
-    };
-  }, [shown]);
-  return shown;
+  }, [node]);
+  const path = node ? `/actuator/history?node=${encodeURIComponent(node)}` : "/actuator/history";
+  return useLoaded(path, { read: readNewPoints, everyMs: 1000 * EMPTY.stepSeconds })[0];
 }

@@ -3,9 +3,13 @@
 
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { number } from "../../core/format";
-import { href } from "../../core/router";
-import { type Arrow, type Box, type Group, kinds } from "./graph";
+import { Failure, Loading } from "../../parts/shown";
+import { boxAddress, opened, processAddress, systemAddress } from "../addresses";
+import type { ClusterState } from "../answers";
+import { say as sayOfProcess } from "../box/process_texts";
+import { type Arrow, type Box, type Group, groupsOf, kinds } from "./graph";
 import { keyOf, type Layout, layOut, type Rectangle } from "./layout";
+import type { Reports } from "./reports";
 import { say } from "./texts";
 import "./map.css";
 
@@ -40,17 +44,25 @@ function Label({ arrow, layout }: { arrow: Arrow; layout: Layout | undefined }) 
   );
 }
 
-function toneOf({ state, circuit, deadLetters }: Box) {
-  if (state === "unavailable" || state === "stopped" || circuit === "OPEN" || deadLetters > 0) return "bad";
-  return state === "starting" || circuit === "HALF_OPEN" ? "busy" : "";
+function toneOf({ state, circuit, deadLetters, severity }: Box) {
+  const isBlocked = state === "unavailable" || state === "stopped" || circuit === "OPEN";
+  if (isBlocked || deadLetters > 0 || severity === "critical") return "bad";
+  return state === "starting" || circuit === "HALF_OPEN" || severity === "warning" ? "busy" : "";
 }
 
-/** The worst that can be said of it. The list of problems has the rest. */
-function troubleOf({ state, circuit, deadLetters }: Box) {
+/** The worst that can be said of it. The list of conditions has the rest. */
+function troubleOf({ state, circuit, deadLetters, severity }: Box) {
   if (state !== "running") return say(state);
   if (circuit !== "CLOSED") return say(circuit);
-  return deadLetters > 0 ? say("deadLetterCount", { count: number(deadLetters) }) : undefined;
+  if (deadLetters > 0) return say("deadLetterCount", { count: number(deadLetters) });
+  return severity && severity !== "info" && say(severity);
 }
+
+const Opener = ({ address, name }: { address: string; name: string }) => (
+  <a href={address} aria-current={address === opened()?.address}>
+    {name}
+  </a>
+);
 
 function Context({ box, layout }: { box: Box; layout: Layout | undefined }) {
   const { name, isExternal, waiting, arrows } = box;
@@ -58,9 +70,9 @@ function Context({ box, layout }: { box: Box; layout: Layout | undefined }) {
   return (
     <li aria-label={name}>
       <div class={`box ${toneOf(box)} ${isExternal ? "external" : ""}`} style={pixels(layout?.boxes.get(name))}>
-        <a href={href(isExternal ? "console/services" : "console/contexts")}>{name}</a>
+        <Opener address={boxAddress(name)} name={name} />
         {trouble ? <strong>{trouble}</strong> : isExternal && <small>{say("external")}</small>}
-        {waiting > 0 && <span class="backlog">{say("backlog", { count: number(waiting) })}</span>}
+        {waiting > 0 && <span class="waiting">{say("backlog", { count: number(waiting) })}</span>}
       </div>
       {arrows.length > 0 && (
         <ul class="labels">
@@ -118,7 +130,7 @@ function useWidth() {
   return [element, width] as const;
 }
 
-export function SystemMap({ groups }: { groups: readonly Group[] }) {
+function Drawing({ groups }: { groups: readonly Group[] }) {
   const [element, width] = useWidth();
   const arrows = groups.flatMap(({ boxes }) => boxes.flatMap(box => box.arrows));
   const names = groups.map(({ microservice, boxes }) => [microservice?.name, boxes.map(box => box.name)]);
@@ -131,11 +143,7 @@ export function SystemMap({ groups }: { groups: readonly Group[] }) {
     zoom: Math.min(1.15, width / layout.width),
   };
   return (
-    <section class="card map" aria-labelledby="map">
-      <div class="row">
-        <h2 id="map">{say("map")}</h2>
-        <small>{say(groups.some(group => group.microservice) ? "split" : "notSplit")}</small>
-      </div>
+    <>
       <div ref={element}>
         <div class={layout ? "drawn" : "listed"} style={{ ...size }}>
           {layout && <Lines arrows={arrows} layout={layout} />}
@@ -157,6 +165,46 @@ export function SystemMap({ groups }: { groups: readonly Group[] }) {
             ))}
         </ul>
       )}
+    </>
+  );
+}
+
+/** What the drawing has no box for: the system as a whole, and each process as the responding node sees it. */
+function OtherBoxes({ cluster }: { cluster: ClusterState | undefined }) {
+  return (
+    <ul class="row others" aria-label={sayOfProcess("processes")}>
+      <li class="box">
+        <Opener address={systemAddress} name={say("system")} />
+      </li>
+      {cluster && <li class="muted">{sayOfProcess("processes")}:</li>}
+      {cluster?.nodes.map(({ node, connection, drained, role }) => {
+        const isDown = connection === "DOWN";
+        const state = isDown ? "lost" : drained ? "drained" : !cluster.shards && role;
+        return (
+          <li key={node} class={`box ${isDown ? "bad" : drained ? "busy" : ""}`}>
+            <Opener address={processAddress(node)} name={node} /> {state && sayOfProcess(state)}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+export function SystemMap({ reports }: { reports: Reports }) {
+  const { contexts = [], cluster, isLoading, problem } = reports;
+  const microservices = cluster?.microservices ?? [];
+  if (isLoading) return <Loading />;
+  return (
+    <section class="card map" aria-labelledby="map">
+      <div class="row">
+        <h2 id="map">{say("map")}</h2>
+        <small>
+          {say(microservices.length > 0 ? "split" : "notSplit")} {say("choose")}
+        </small>
+      </div>
+      {problem && (problem.status !== 0 || contexts.length === 0) && <Failure problem={problem} />}
+      {contexts.length > 0 && <Drawing groups={groupsOf({ ...reports, contexts, microservices })} />}
+      <OtherBoxes cluster={cluster} />
     </section>
   );
 }

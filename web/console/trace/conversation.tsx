@@ -9,6 +9,7 @@ import { Details } from "../../parts/details";
 import { Failure, Loading } from "../../parts/shown";
 import { Head, Wide } from "../../parts/table";
 import { Badge, type Fact, Facts, Payload, Time } from "../../parts/values";
+import { boxAddress } from "../addresses";
 import type { Spans } from "../answers";
 import { madeBy } from "../principal";
 import {
@@ -294,9 +295,7 @@ function StepDetails({ step, since }: { step: Step; since: number }) {
           </>
         )}
         {(step.state === "waiting" || step.state === "dead") && (
-          <a href={href(step.key && step.state === "waiting" ? "console/services" : "console/stuck")}>
-            {say("whyWaits")}
-          </a>
+          <a href={boxAddress(contextOf(step.aggregate))}>{say("whyWaits")}</a>
         )}
       </p>
     </div>

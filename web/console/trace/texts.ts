@@ -23,8 +23,8 @@ export const say = texts({
     "노드가 이 트레이스를 더 이상 기억하지 않습니다. 무슨 일이 있었는지는 저널에 있으니 주문으로 검색해 주세요.",
   ],
   incomplete: [
-    "This order has many events. Its oldest conversations are left out.",
-    "기록이 긴 주문입니다. 가장 오래된 대화는 생략되었습니다.",
+    "The trace is truncated: it lacks older conversations, or the steps of a microservice that is down.",
+    "트레이스의 일부가 생략되었습니다. 오래된 대화나 중단된 마이크로서비스의 단계가 빠져 있습니다.",
   ],
   step: ["Step", "단계"],
   outcome: ["Outcome", "결과"],
@@ -81,8 +81,8 @@ export const say = texts({
   repeat: ["ran again", "다시 실행"],
   times: ["{count} ×", "{count}회"],
   marksMissing: [
-    "Failures may be missing: this node does not have all spans.",
-    "이 노드에 모든 스팬이 있지 않아 실패 기록이 빠져 있을 수 있습니다.",
+    "Failures may be missing: a node does not answer, or no longer has its spans.",
+    "응답하지 않거나 스팬을 잃은 노드가 있어 실패 기록이 빠져 있을 수 있습니다.",
   ],
   whyWaits: ["Why is it waiting?", "왜 기다리나요?"],
   command: ["Command", "명령"],

@@ -98,6 +98,28 @@ TEST_CASE("time series: the backlog includes mailboxes and the journal's queue, 
   CHECK(k.last(series_id::commit_ms) == 1500);
 }
 
+TEST_CASE("time series: messages in the outbox wait too, and count once while they are delivered") {
+  kept k;
+  k.m.make_gauge("crema_outbox_depth", "", {{"context", "a"}}).set(76);
+  k.m.make_gauge("crema_mailbox_depth", "", {{"context", "a"}}).set(6);
+  k.take();
+  CHECK(k.last(series_id::queue) == 76);
+}
+
+TEST_CASE("time series: those of several nodes add up from their last points, and the longest duration counts") {
+  kept older, newer;
+  for (auto* const k : {&older, &older, &older, &newer, &newer}) {
+    k->answer("/orders", "201", k == &older ? 0.001 : 2, 10);
+    k->take();
+  }
+  auto all = newer.h.last(9);
+  all.add(older.h.last(9));
+  const auto requests = static_cast<std::size_t>(series_id::requests);
+  REQUIRE(all.points.size() == 3);
+  CHECK((std::isnan(all.points[0][requests]) && all.points[1][requests] == 2 && all.points[2][requests] == 4));
+  CHECK(all.points[2][static_cast<std::size_t>(series_id::p99_ms)] == newer.last(series_id::p99_ms));
+}
+
 TEST_CASE("time series: a series covers one hour, and missed intervals have no value") {
   kept k;
   k.take();

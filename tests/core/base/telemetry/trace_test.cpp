@@ -4,6 +4,8 @@
 #include <set>
 #include <thread>
 
+#include "core/base/telemetry/span_excerpt.hpp"
+
 namespace crema::telemetry::trace_test {
 namespace {
 
@@ -41,11 +43,14 @@ TEST_CASE("trace: failed and marked spans are evicted only by their like, and th
   ring.record(span_of(1, 2, 20), true);
   for (std::uint64_t i = 3; i <= 6; ++i) ring.record(span_of(1, i, 30));
   CHECK(ids_of(ring.find([](const span& s) { return s.id != 5; })) == ids{1, 2, 6});
-  CHECK(ring.has_all_failures(failed.context, 0));
+  const auto has_all_failures = [trace = failed.context.trace_id](const trace_ring& of, std::int64_t since_us) {
+    return of.excerpt({{trace}, {}, {}}).has_all_failures(trace, since_us);
+  };
+  CHECK(has_all_failures(ring, 0));
   ring.record(span_of(1, 7, 40), true);
-  CHECK_FALSE(ring.has_all_failures(failed.context, 10));
-  CHECK(ring.has_all_failures(failed.context, 11));
-  CHECK_FALSE(trace_ring({0, {}, 0}).has_all_failures(failed.context, 11));
+  CHECK_FALSE(has_all_failures(ring, 10));
+  CHECK(has_all_failures(ring, 11));
+  CHECK_FALSE(has_all_failures(trace_ring({0, {}, 0}), 11));
 }
 
 TEST_CASE("trace: times are steady when recorded, and wall clock when read") {

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include <crema/record.hpp>
+#include "storage/store.hpp"
+
+namespace crema::actors {
+
+/// Counts the stored dead letters of each context. Probes ask often, so it reads only the new ones, and all again after a removal.
+/// Thread-safe.
+class dead_letter_counts {
+ public:
+  struct count {
+    std::uint64_t letters = 0;
+    timestamp oldest;
+  };
+  struct key {
+    std::uint16_t context = 0;
+    bool is_message = false;  ///< false: a request or an ask, whose caller has had an answer
+
+    auto operator<=>(const key&) const = default;
+  };
+
+  /// Reads a limited number of letters. Of very many, the first calls count only the oldest. Throws storage_error.
+  std::map<key, count> update(const storage::snapshot& now, const type_catalog& types);
+
+ private:
+  std::mutex mutex_;
+  std::map<key, count> counts_;
+  std::uint64_t read_ = 0;
+  std::string next_key_;
+};
+
+}  // namespace crema::actors

@@ -1,0 +1,370 @@
+// Status reports: circuit breakers, the supervision tree, contexts, books and losses.
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "actors/reports/reports.hpp"
+#include "actors/supervision/services.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/health_report.hpp"
+#include "storage/journal/stored_journal.hpp"
+#include "storage/layout/layout.hpp"
+#include "storage/tables/derived_catalog.hpp"
+#include "storage/tables/open_items.hpp"
+
+namespace crema::actors {
+
+using nlohmann::json;
+
+namespace {
+
+json json_of(const std::string& name, const supervision_registry::entry& e) {
+  json j{{"name", name}, {"state", e.state}, {"restarts", e.restarts}, {"lifetime", "permanent"}};
+  if (e.state == "restarting") j["backoffMs"] = e.waits_ms;
+  if (!e.last_failure.empty()) j["lastFailure"] = e.last_failure;
+  return j;
+}
+
+void add_strategy(json& to, const std::vector<std::int64_t>& failures_ms, const runtime_settings& s, std::int64_t now_ms) {
+  const auto recent = [&](std::int64_t at_ms) { return now_ms - at_ms < s.restart_period.count(); };
+  to["strategy"] = "one_for_one";
+  to["intensity"] = s.restart_intensity;
+  to["periodMs"] = s.restart_period.count();
+  to["restartsInPeriod"] = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
+}
+
+// The registry's paths are those of the fault targets, which do not show that the bulkhead is the parent of the partitions.
+json children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board, const services& shared) {
+  constexpr std::string_view partition = "partition-";
+  const auto& s = shared.contexts[c.index];
+  const auto prefix = c.name + "/";
+  json partitions = json::array();
+  for (std::size_t p = 0; p < s.active_in.size(); ++p) {
+    const auto name = std::string(partition) + std::to_string(p);
+    if (const auto at = board.find(prefix + name); at != board.end())
+      partitions.emplace_back(json_of(name, at->second))["active"] = s.active_in[p].load();
+  }
+  json children = json::array();
+  for (const auto& [path, child] : board) {
+    if (!path.starts_with(prefix)) continue;
+    const auto name = path.substr(prefix.size());
+    if (name.starts_with(partition)) continue;
+    auto& j = children.emplace_back(json_of(name, child));
+    // A service has no bulkhead actor: its call dispatcher has the circuit and the slots.
+    if (name != (c.service ? "calls" : "bulkhead")) continue;
+    j["circuit"] = name_of(s.bulkhead.state.load());
+    j["slots"] = {{"inFlight", s.bulkhead.in_flight.load()},
+                  {"maxConcurrent", s.settings.bulkhead.concurrent_max},
+                  {"queued", s.bulkhead.queued.load()}};
+    if (partitions.empty()) continue;
+    add_strategy(j, shared.board.failures_of(path + "/"), shared.settings, shared.time.steady_ms());
+    j["children"] = partitions;
+  }
+  return children;
+}
+
+const char* status_of(bool balanced, bool broken) { return balanced ? "balanced" : broken ? "broken" : "pending"; }
+
+json json_of(const book_declaration& book, const counted_books::book& counted, const std::string& context) {
+  const auto& [s, broken_before, is_up_to_date] = counted;
+  json differences = json::array();
+  for (const auto& d : s.oldest)
+    differences.push_back({{"of", aggregate_name(context, d.number)},
+                           {"left", d.left},
+                           {"right", d.right},
+                           {"since", to_iso_text(d.since)},
+                           {"status", status_of(false, d.since.ms < broken_before.ms)}});
+  json j{{"name", book.name},
+         {"says", book.invariant_text},
+         {"status", status_of(s.balanced() && is_up_to_date, s.broken + s.groups_broken > 0)},
+         {"left", {{"name", book.left}, {"sum", s.left}}},
+         {"right", {{"name", book.right}, {"sum", s.right}}},
+         {"open", s.open},
+         {"broken", s.broken},
+         {"differences", std::move(differences)}};
+  if (s.groups > 0) j["groups"] = s.groups;
+  if (s.written_off > 0) j["writtenOff"] = {{"numbers", s.written_off}, {"difference", s.written_off_amount}};
+  return j;
+}
+
+void add_comparison(json& book, const telemetry::duty& comparison, timestamp now) {
+  if (comparison.age) book["comparedUntil"] = to_iso_text({now.ms - comparison.age->count()});
+  if (!comparison.is_overdue()) return;
+  book["overdue"] = describe_overdue(comparison, now);
+  if (book.at("status") == "balanced") book["status"] = "pending";
+}
+
+// Whether the book belongs to an unused context and has counted no event.
+bool is_idle(const services& shared, const book_declaration& book, const book_sums::summary& s) {
+  const auto is_unused = [&](const book_entry& e) { return !shared.system.recorder_of(*e.event)->is_used(shared.settings.system); };
+  return s.balanced() && s.left == 0 && s.right == 0 && std::ranges::any_of(book.entries, is_unused);
+}
+
+constexpr std::chrono::seconds rate_period{5};
+
+// The first offset whose record is not older than `since_ms`. The search starts at the end, so an idle journal costs one read.
+std::uint64_t first_offset_since(const storage::snapshot& now, const type_catalog& types, std::int64_t since_ms) {
+  const auto is_recent = [&](std::uint64_t offset) {
+    storage::journal_reader reader(now, offset);
+    const auto r = reader.next();
+    return !r || storage::decode_head(r->sequence, r->body, types).at.ms >= since_ms;
+  };
+  std::uint64_t recent = storage::next_sequence(now), step = 1;
+  for (; step < recent && is_recent(recent - step); step *= 2) recent -= step;
+  while ((step /= 2) > 0)
+    if (step < recent && is_recent(recent - step)) recent -= step;
+  return recent;
+}
+
+// What a shard has sent per second during the last `rate_period`. It is read from the journal, so it costs nothing until it is asked for,
+// and the rates of all shards add up.
+struct recent_traffic {
+  std::map<std::tuple<std::uint16_t, std::uint16_t, std::string_view>, double> sent;  // by sender, receiver and kind
+  std::map<const record_type*, double> events;
+
+  void add(const storage::journal_record& r, double rate) {
+    for (const auto& event : r.events) events[&event.type()] += rate;
+    if (r.arrived_from) return;  // the sender's shard counts them
+    for (const auto& m : r.messages) {
+      const auto* const kind = m.payload.as<notification>() != nullptr ? "notifications" : m.call ? "calls" : "messages";
+      sent[{m.from.context, m.to.context, kind}] += rate;
+    }
+  }
+};
+
+// Divides the period's offsets into slices. The first records of a slice stand for all of it. Empty if the journal is unreadable; the
+// scrub reports that error.
+recent_traffic sample_traffic(const services& shared) try {
+  constexpr std::uint64_t slices = 16, slice_records_max = 32;
+  const auto now = shared.store.read();
+  const auto since_ms = std::max(shared.time.wall().ms, shared.records.last().ms) - milliseconds(rate_period).count();
+  const auto first = first_offset_since(*now, shared.types, since_ms), end = storage::next_sequence(*now);
+  const auto slice_offsets = std::max(slice_records_max, (end - first + slices - 1) / slices);
+  recent_traffic traffic;
+  for (auto from = first; from < end; from += slice_offsets) {
+    const auto to = std::min(end, from + slice_offsets);
+    std::vector<storage::journal_record> sample;
+    storage::journal_reader reader(*now, from);
+    auto r = reader.next();
+    for (; r && r->sequence < to && sample.size() < slice_records_max; r = reader.next())
+      if (r->sequence >= from) sample.push_back(storage::decode_body(r->sequence, r->partition, r->body, shared.types));
+    const auto sampled_to = r ? std::min(to, r->sequence) : to;
+    const auto weight = static_cast<double>(to - from) / static_cast<double>(sampled_to - from);
+    for (const auto& record : sample) traffic.add(record, weight / static_cast<double>(rate_period.count()));
+  }
+  return traffic;
+} catch (const std::exception&) { return {}; }
+
+// The other contexts that this one is declared to reach. Every shard lists them all, so none is lost with a missing shard.
+json links_of(const services& shared, const context_declaration& c, const recent_traffic& traffic) {
+  const auto& system = shared.system;
+  std::map<std::uint16_t, json> links;  // by receiver
+  const auto add = [&](std::uint16_t to, const char* kind) {
+    const auto found = traffic.sent.find({c.index, to, kind});
+    links[to][kind] = found == traffic.sent.end() ? 0.0 : found->second;
+  };
+  for (const auto* const command : c.asks)
+    if (const auto* const partner = system.receiver_of(*command)) links[partner->index]["asks"] = true;
+  for (const auto& p : system.policies)
+    if (c.evolver_of(*p.event) != nullptr) add(p.receiver, "messages");
+  for (const auto& s : system.sweeps)
+    if (c.evolver_of(*s.event) != nullptr) add(s.receiver, "messages");
+  for (const auto& n : system.notifications) {
+    if (c.evolver_of(*n.event) == nullptr) continue;
+    add(n.context, "notifications");
+    if (const auto* const service = system.find_context(shared.settings.notification_service)) add(service->index, "notifications");
+  }
+  for (const auto& to : system.contexts) {
+    // A context does not declare its calls, but it handles their results.
+    const auto is_caller = [&](const call_declaration& call) { return call.unknown_type && c.handler_of(*call.unknown_type); };
+    if (to.service && std::ranges::any_of(to.service->calls, is_caller)) add(to.index, "calls");
+    for (const auto& event : c.events) {
+      const auto projects = [&](const view_declaration& v) { return v.context == to.index && !v.source && v.projection_of(*event.type); };
+      if (std::ranges::none_of(system.views, projects)) continue;
+      const auto found = traffic.events.find(event.type);
+      auto& rate = links[to.index]["events"];
+      rate = (rate.is_null() ? 0.0 : rate.get<double>()) + (found == traffic.events.end() ? 0.0 : found->second);
+    }
+  }
+  json all = json::array();
+  for (auto& [to, link] : links) {
+    if (to == c.index || !is_shown(shared, system.contexts[to])) continue;
+    link["name"] = system.contexts[to].name;
+    all.push_back(std::move(link));
+  }
+  return all;
+}
+
+}  // namespace
+
+std::vector<storage::build_state> readable_builds(const storage::store& of) try {
+  return storage::unfinished_builds(*of.read());
+} catch (const std::exception&) { return {}; }
+
+json show_build(const storage::build_state& b) { return {{"name", b.name}, {"state", b.status()}, {"done", b.done}, {"total", b.total}}; }
+
+static json json_of_items(const std::vector<storage::loss_item>& items) {
+  auto all = json::array();
+  for (const auto& [id, at, lost_by, aggregates, numbers, settled] : items) {
+    all.push_back({{"id", id}, {"at", to_iso_text(at)}, {"lostBy", lost_by}, {"aggregates", aggregates}, {"numbers", numbers}});
+    if (!settled) continue;
+    all.back()["settlement"] = {{"how", settled->is_written_off ? "writtenOff" : "resolved"},
+                                {"at", to_iso_text(settled->at)},
+                                {"by", settled->by},
+                                {"reason", settled->reason}};
+  }
+  return all;
+}
+
+json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id) {
+  const auto open = storage::read_open_items(now, system, id);
+  return {{"open", json_of_items(open.items)}, {"complete", open.is_complete}};
+}
+
+json losses_report(const system_declaration& system, const storage::snapshot& now) {
+  auto report = open_items_report(system, now, {});
+  report["settled"] = json_of_items(storage::read_settled_items(now));
+  return report;
+}
+
+// The first shard of the context for which this holds.
+static std::optional<shard_id> find_shard(const services& shared, const context_declaration& c,
+                                          const std::function<bool(shard_id)>& holds) {
+  const auto shards = shared.locations.shards_of(c);
+  for (auto shard = shards.first; !c.service && shard < shards.end(); ++shard)
+    if (holds(shard)) return shard;
+  return std::nullopt;
+}
+
+static bool is_circuit_open(const services& shared, shard_id to) {
+  return (shared.open_circuits >> to & 1U) != 0 || shared.is_shard_down(to);
+}
+
+// Of a context that this shard may ask.
+static std::optional<shard_id> unreachable_shard(const services& shared, const context_declaration& partner) {
+  const auto asks_it = [&](const context_declaration& asker) {
+    return !shared.locations.is_foreign(asker) &&
+           std::ranges::any_of(asker.asks, [&](const record_type* command) { return partner.handler_of(*command) != nullptr; });
+  };
+  if (partner.microservice.count == 1 || std::ranges::none_of(shared.system.contexts, asks_it)) return std::nullopt;
+  return find_shard(shared, partner, std::bind_front(is_circuit_open, std::cref(shared)));
+}
+
+json circuit_breakers_report(const services& shared) {
+  json all = json::object();
+  for (const auto& c : shared.system.contexts) {
+    if (!is_shown(shared, c)) continue;
+    const auto& b = shared.contexts[c.index].bulkhead;
+    const auto& s = shared.contexts[c.index].settings.bulkhead;
+    all[c.name] = {
+        {"state", name_of(b.state.load())},
+        {"inFlight", b.in_flight.load()},
+        {"queued", b.queued.load()},
+        {"window", {{"calls", b.calls.load()}, {"failed", b.window_failed.load()}, {"slow", b.window_slow.load()}}},
+        {"total",
+         {{"passed", b.passed.load()}, {"refused", b.refused.load()}, {"timedOut", b.timed_out.load()}, {"failed", b.failed.load()}}},
+        {"limits",
+         {{"maxConcurrent", s.concurrent_max},
+          {"maxQueued", s.queued_max},
+          {"callTimeoutMs", s.call_timeout.count()},
+          {"failureRatePercent", s.failure_rate_percent},
+          {"openMs", s.open_time.count()}}}};
+    if (const auto shard = unreachable_shard(shared, c)) {
+      all[c.name]["state"] = "OPEN";
+      all[c.name]["unreachable"] = capitalized(describe_shard(shared.system, {*shard, shared.settings.place.shards})) + " does not answer.";
+    }
+    if (const auto o = b.opening.get()) {
+      auto& opened = all[c.name]["opened"];
+      opened = {{"at", to_iso_text(o->at)}, {"calls", o->window.calls}, {"failed", o->window.failed}, {"slow", o->window.slow}};
+      if (!o->last_error.empty()) opened["lastError"] = o->last_error;
+    }
+  }
+  return {{"circuitBreakers", all}};
+}
+
+json supervisors_report(const services& shared) {
+  const auto board = shared.board.all();
+  const auto now = shared.time.steady_ms();
+  json tree{{"name", "root"}, {"children", json::array()}};
+  add_strategy(tree, shared.board.failures_of(""), shared.settings, now);
+  for (const auto& [path, e] : board) {
+    if (path.find('/') != std::string::npos) continue;
+    auto child = json_of(path, e);
+    if (const auto* c = shared.system.find_context(path)) {
+      if (e.restarts == 0 && !is_shown(shared, *c)) continue;
+      const auto& s = shared.contexts[c->index];
+      add_strategy(child, shared.board.failures_of(path + "/"), shared.settings, now);
+      child["running"] = s.running.load();
+      child["active"] = s.active.load();
+      child["mailbox"] = s.mailbox.load();
+      child["entityAndChildRestarts"] = s.restarts.load();
+      child["children"] = children_of(*c, board, shared);
+    }
+    tree["children"].push_back(std::move(child));
+  }
+  return tree;
+}
+
+json contexts_report(const services& shared) {
+  json all = json::array();
+  const auto builds = readable_builds(shared.store);
+  const storage::derived_catalog declared(shared.system);
+  const auto traffic = sample_traffic(shared);
+  for (const auto& c : shared.system.contexts) {
+    if (!is_shown(shared, c)) continue;
+    const auto& s = shared.contexts[c.index];
+    const auto* state = find_shard(shared, c, shared.is_shard_down) ? "unavailable"
+                        : !s.running                                ? "stopped"
+                        : s.lanes_closed > 0                        ? "starting"
+                                                                    : "running";
+    all.push_back({{"name", c.name},
+                   {"state", state},
+                   {"active", s.active.load()},
+                   {"outbox", s.all_waiting()},
+                   {"timers", s.timers.load()},
+                   {"mailbox", s.mailbox.load()},
+                   {"restarts", s.restarts.load()},
+                   {"deadLetters", s.dead_letters.load()},
+                   {"links", links_of(shared, c, traffic)}});
+    if (c.service) all.back()["kind"] = "service";
+    for (const auto& b : builds)
+      if (const auto* const of = declared.find(b.of); of != nullptr && of->context == c.index)
+        all.back()["builds"].push_back(show_build(b));
+  }
+  return all;
+}
+
+json books_report(services& shared) {
+  constexpr std::size_t differences_listed_max = 20;
+  const auto seen = shared.books.look(shared.time.wall(), shared.settings.books_pending, differences_listed_max);
+  json books = json::array();
+  const auto comparisons = scheduled_work_report(shared);
+  bool balanced = true, broken = false;
+  for (std::size_t i = 0; i < seen.books.size(); ++i) {
+    const auto& book = shared.system.books[i];
+    const auto& counted = seen.books[i];
+    if (is_idle(shared, book, counted.sums)) continue;
+    books.push_back(json_of(book, counted, shared.system.contexts[book.context].name));
+    if (const auto by = std::ranges::find(comparisons, book.compared_by, &telemetry::duty::name); by != comparisons.end())
+      add_comparison(books.back(), *by, shared.time.wall());
+    balanced = balanced && books.back().at("status") == "balanced";
+    broken = broken || counted.sums.broken + counted.sums.groups_broken > 0;
+  }
+  const auto committed = shared.journal.durable();
+  const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
+  return {{"status", status_of(balanced, broken)},
+          {"upTo", position - 1},
+          {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at))},
+          {"behind", storage::journal_follower::lag(position, committed)},
+          {"pendingSeconds", shared.settings.books_pending.count()},
+          {"books", std::move(books)}};
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,54 @@
+// Keeps what a node's conditions need beyond one moment: since when each has lasted, and the recent metrics, from which the conditions
+// about rates follow. It also exports the list as the metric crema_condition_since_timestamp_seconds. Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "core/base/telemetry/metrics.hpp"
+#include "core/queries/condition.hpp"
+
+namespace crema::http {
+
+class condition_monitor {
+ public:
+  /// For how long a failure counts.
+  static constexpr std::chrono::minutes window{5}, requests_window{1};
+
+  /// `prefix`: of the system's paths. `metrics` may be null, and else outlives it, as `system` does.
+  condition_monitor(const system_declaration& system, std::string prefix, std::string node, telemetry::metrics* metrics)
+      : system_(system), prefix_(std::move(prefix)), node_(std::move(node)), metrics_(metrics) {}
+
+  /// Call it at each step of telemetry::time_series, with the metrics of the whole process.
+  void sample(const std::vector<telemetry::reading>& readings);
+  /// Adds the conditions that follow from the metrics, the node's name, and the times. Returns them merged, with their symptoms.
+  std::vector<condition> complete(std::vector<condition> found, timestamp now);
+
+ private:
+  using totals = std::map<std::pair<std::string, std::string>, double>;  // by metric and subject
+
+  void add_to(totals& all, const telemetry::reading& r) const;
+  double increase(const totals::key_type& series, std::size_t steps) const;
+  bool is_growing(const totals::key_type& series) const;
+  std::vector<condition> from_metrics() const;
+  void add_requests_failing(std::vector<condition>& to) const;
+  void publish(const std::vector<condition>& all);
+
+  const system_declaration& system_;
+  const std::string prefix_, node_;
+  telemetry::metrics* const metrics_;
+
+  std::mutex mutex_;
+  std::deque<totals> samples_;  // the newest last
+  /// Since requests last had a known cause to fail. The two samples around its end still have its failures.
+  std::size_t samples_without_cause_ = 2;
+  std::map<condition_key, timestamp> since_;
+  std::vector<std::shared_ptr<const telemetry::gauge>> series_;
+};
+
+}  // namespace crema::http

@@ -1,0 +1,202 @@
+// The probes describe this process. /actuator/conditions and /actuator/history describe the system, from the reports of all its nodes.
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "core/base/process/watchdog.hpp"
+#include "core/base/tls/certificate_expiries.hpp"
+#include "core/queries/health_report.hpp"
+#include "http/access/budget_report.hpp"
+#include "http/handlers/handlers.hpp"
+#include "http/message/machine_time.hpp"
+
+namespace crema::http {
+
+namespace {
+
+using nlohmann::json;
+using telemetry::time_series;
+
+// Of the whole process: a follower may have lost threads while it led.
+void add_threads_health(health_report& to) {
+  const auto steps = process::watchdog::stuck_steps();
+  if (steps.empty()) return;
+  for (const auto& step : steps)
+    to.conditions.push_back(step.is_abandoned ? condition{condition_type::threads_lost, {}, step.name() + " did not return."}
+                                              : condition{condition_type::step_stuck, step.context, step.name() + " holds a thread."});
+  to.details["threads"] = {{"lost", std::ranges::count(steps, true, &process::stuck_step::is_abandoned)},
+                           {"lostMax", process::watchdog::lost_threads_max},
+                           {"stuck", steps}};
+}
+
+health_report health_of_process(const site& s, timestamp now, std::int64_t ticks_ms) {
+  auto report = s.facade.health();
+  add_threads_health(report);
+  if (s.budgets != nullptr) s.budgets->add_health(report, ticks_ms);
+  if (s.settings.add_health) s.settings.add_health(s.prefix, report);
+  if (s.settings.expiries)
+    for (auto& warning : s.settings.expiries->warnings(now.ms))
+      report.conditions.push_back({condition_type::certificate_expiring, {}, std::move(warning)});
+  if (s.settings.insecure) report.details["security"] = {{"insecure", true}};
+  if (!s.facade.live()) report.conditions.push_back({condition_type::node_not_live});
+  if (!s.ready())
+    report.conditions.push_back({.type = condition_type::node_not_ready,
+                                 .causes = {{condition_type::microservice_down},
+                                            {condition_type::no_leader},
+                                            {condition_type::node_not_live},
+                                            {condition_type::journal_blocked},
+                                            {condition_type::disk_full},
+                                            {condition_type::node_unfit},
+                                            {condition_type::recovering}}});
+  report.conditions = s.conditions.complete(std::move(report.conditions), now);
+  return report;
+}
+
+// The documents that the nodes answer to this request, by name. `own` makes this node's, off the I/O threads. `combine` gets them all.
+action gather_from_nodes(const site& s, const request& r, std::function<json()> own,
+                         std::function<response(const std::map<std::string, json>&, const request&)> combine) {
+  if (r.from_node) return json_document({{"node", s.settings.node}, {"report", own()}});
+  const auto start = [&s, asked = node_request{"GET", r.target, {}, {}}, own = std::move(own),
+                      combine = std::move(combine)](const std::function<void(make_response)>& done) {
+    const auto take = [done, combine, here = std::pair(s.settings.node, own())](const std::vector<node_response>& answers) {
+      std::map<std::string, json> reports{here};
+      for (const auto& a : answers)
+        if (const auto document = json_or_discarded(a.body); a.status == 200 && document.contains("node") && document.contains("report"))
+          reports.emplace(document.at("node"), document.at("report"));
+      done([combine, reports](const request& now) { return combine(reports, now); });
+    };
+    s.facade.others() == nullptr ? take({}) : s.facade.others()->ask_all(asked, take);
+  };
+  return operation_plan{start, true};
+}
+
+// The members that have not answered, each with its microservice.
+std::map<std::string, std::string> silent_nodes(const site& s, const std::map<std::string, json>& reports) {
+  std::map<std::string, std::string> silent;
+  if (const auto cluster = s.facade.cluster_status(); !cluster.is_null())
+    for (const auto& node : cluster.at("nodes"))
+      if (!reports.contains(node.at("node"))) silent.emplace(node.at("node"), node.value("microservice", ""));
+  return silent;
+}
+
+// Whether a node is down is decided by its answer. Others' reports only tell since when.
+std::vector<condition> conditions_of_system(const std::map<std::string, json>& reports, const std::map<std::string, std::string>& silent,
+                                            timestamp now) {
+  std::vector<condition> all;
+  for (const auto& [node, report] : reports) std::ranges::transform(report, std::back_inserter(all), read_condition);
+  std::erase_if(all, [&](const condition& c) { return c.type == condition_type::node_down && !silent.contains(c.subject); });
+  for (const auto& [node, microservice] : silent) {
+    auto& down = all.emplace_back(condition{.type = condition_type::node_down, .subject = node, .since = now});
+    if (!microservice.empty()) down.causes = {{condition_type::microservice_down, microservice}};
+  }
+  return without_symptoms(merge_conditions(std::move(all)));
+}
+
+// A command line may say more than everybody should know.
+std::string start_command_of(const site& s, const request& r, const std::string& node) {
+  constexpr std::string_view placeholder = "{node}";
+  auto command = s.auth.asks() || !s.auth.management.refuse(r) ? s.settings.start_command : std::string();
+  for (auto at = command.find(placeholder); at != std::string::npos; at = command.find(placeholder, at + node.size()))
+    command.replace(at, placeholder.size(), node);
+  return command;
+}
+
+response show_conditions(const site& s, const std::map<std::string, json>& reports, const request& r) {
+  const auto silent = silent_nodes(s, reports);
+  json document{{"status", "UP"}, {"conditions", json::array()}};
+  for (auto& c : conditions_of_system(reports, silent, r.now)) {
+    std::string command;
+    for (const auto& [node, microservice] : silent) {
+      const bool is_of_it = c.type == condition_type::microservice_down && c.subject == microservice;
+      if (is_of_it && node != microservice) c.detail += (c.detail.empty() ? "" : " ") + node + " does not answer.";
+      if (command.empty() && (is_of_it || (c.type == condition_type::node_down && c.subject == node)))
+        command = start_command_of(s, r, node);
+    }
+    auto& shown = document["conditions"].emplace_back(show_condition(c));
+    if (!command.empty()) shown["command"] = command;
+    if (c.severity != condition_severity::info) document["status"] = "DEGRADED";
+  }
+  return json_document(document);
+}
+
+// Unknown values become null, since JSON has no NaN.
+json show_time_series(const time_series::shown& h) {
+  constexpr double kept_digits = 1000;
+  json series = json::object();
+  for (std::size_t i = 0; i < time_series::names.size(); ++i) {
+    auto& values = series[std::string(time_series::names[i])] = json::array();
+    for (const auto& p : h.points) values.push_back(std::isnan(p[i]) ? json() : json(std::round(p[i] * kept_digits) / kept_digits));
+  }
+  return {{"stepSeconds", time_series::step.count()}, {"to", to_iso_text(timestamp{h.to_ms})}, {"series", series}};
+}
+
+// The inverse, for a node of any version. Its last point counts as taken at the same time as that of any other.
+time_series::shown read_time_series(const json& shown, std::int64_t to_ms) {
+  time_series::shown h{to_ms, {}};
+  for (std::size_t i = 0; i < time_series::names.size(); ++i) {
+    const auto values = shown.at("series").value(std::string(time_series::names[i]), json::array());
+    h.points.resize(std::max(h.points.size(), values.size()), time_series::nothing_known());
+    for (std::size_t at = 0; at < values.size(); ++at)
+      if (values[at].is_number()) h.points[at][i] = values[at].get<double>();
+  }
+  return h;
+}
+
+}  // namespace
+
+void publish_conditions(const site& s, timestamp now, std::int64_t ticks_ms) { health_of_process(s, now, ticks_ms); }
+
+std::string health_status(const site& s, const request& r) { return overall_status(health_of_process(s, r.now, r.ticks_ms).components()); }
+
+action handle_health(const site& s, const call_ptr& c) {
+  const bool liveness = c->size() == 3 && (*c)[2] == "liveness", readiness = c->size() == 3 && !liveness;
+  const bool up = (readiness || s.facade.live()) && (liveness || s.ready());
+  json document{{"status", up ? "UP" : "DOWN"}};
+  if (!liveness && !readiness) {
+    auto components = health_of_process(s, c->r.now, c->r.ticks_ms).components();
+    if (authorize_operator(s, c->r))  // others may only know whether it is well
+      for (auto& component : components) component = {{"status", component.at("status")}};
+    document = {{"status", up ? overall_status(components) : "DOWN"}, {"groups", {"liveness", "readiness"}}, {"components", components}};
+  }
+  return json_response(document["status"] == "DOWN" ? 503 : 200, dump_json(document));
+}
+
+action handle_conditions(const site& s, const call_ptr& c) {
+  const auto own = [&s] {
+    auto all = json::array();
+    for (const auto& condition : health_of_process(s, wall_clock(), steady_ms()).conditions) all.push_back(show_condition(condition, true));
+    return all;
+  };
+  return gather_from_nodes(s, c->r, own, std::bind_front(show_conditions, std::cref(s)));
+}
+
+action handle_time_series(const site& s, const call_ptr& c) {
+  auto last = std::optional<std::uint64_t>(time_series::points_max);
+  if (const auto* const text = c->target.parameter("last")) last = parse_id(*text);
+  if (!last) return render(bad_parameter("last", "a positive number is expected."), c->r);
+  if (s.recent_metrics == nullptr) return not_found(c->r, "This node records no time series.");
+  const auto* const named = c->target.parameter("node");
+  const auto only = named == nullptr ? std::string() : *named;
+  const auto own = [&s, only, n = *last] {
+    return only.empty() || only == s.settings.node ? show_time_series(s.recent_metrics->last(n)) : json();
+  };
+  return gather_from_nodes(s, c->r, own, [&s, only](const std::map<std::string, json>& reports, const request& r) {
+    if (!only.empty() && !reports.contains(only))
+      return silent_nodes(s, reports).contains(only)
+                 ? render(rejection::stopped("The node '" + only + "' does not answer, and only it has its time series."), r)
+                 : render(bad_parameter("node", "there is no node '" + only + "'."), r);
+    time_series::shown all{s.recent_metrics->last(1).to_ms, {}};
+    auto nodes = json::array();
+    for (const auto& [node, report] : reports) {
+      if (!report.is_null()) all.add(read_time_series(report, all.to_ms));
+      nodes.push_back(node);
+    }
+    auto document = show_time_series(all);
+    if (s.facade.others() != nullptr) document["nodes"] = std::move(nodes);
+    return json_document(document);
+  });
+}
+
+}  // namespace crema::http

@@ -1,0 +1,80 @@
+// One cause gives one condition, whichever shards and nodes report it and its symptoms.
+#include "core/queries/condition.hpp"
+
+#include <catch2/catch.hpp>
+
+#include "core/queries/health_report.hpp"
+
+namespace crema::condition_test {
+
+using enum condition_type;
+using strings = std::vector<std::string>;
+
+namespace {
+
+std::vector<condition> at(const std::string& node, std::vector<condition> found) {
+  name_node(found, node);
+  for (auto& c : found) c = read_condition(show_condition(c, true));
+  return found;
+}
+
+std::vector<condition> of_system(std::vector<condition> some, const std::vector<condition>& others) {
+  some.insert(some.end(), others.begin(), others.end());
+  return without_symptoms(merge_conditions(std::move(some)));
+}
+
+strings summaries(const std::vector<condition>& all) {
+  strings texts;
+  for (const auto& c : all) texts.push_back(c.summary());
+  return texts;
+}
+
+}  // namespace
+
+TEST_CASE("conditions: a cause has all that waits for it, and the earliest time at which a node saw it") {
+  const condition book{
+      .type = book_broken, .subject = "drinks", .causes = {{microservice_down, "drink"}}, .waiting = {.books = {"drinks"}}};
+  const auto all = of_system(at("order", {book, {.type = microservice_down, .subject = "drink", .waiting = {1}, .since = timestamp{2000}}}),
+                             at("payment", {{.type = microservice_down, .subject = "drink", .waiting = {2}, .since = timestamp{1000}}}));
+  REQUIRE(summaries(all) == strings{"drink is down"});
+  const auto shown = show_condition(all[0]);
+  CHECK(shown.at("waiting").dump() == R"({"books":["drinks"],"messages":3})");
+  CHECK(shown.at("since") == "1970-01-01T00:00:01.000Z");
+  CHECK(shown.at("nodes") == strings{"order", "payment"});
+}
+
+TEST_CASE("conditions: a symptom stays unless its own cause is there") {
+  const condition book{book_broken, "drinks", {}, {{microservice_down, "drink"}}}, filling{disk_filling, {}, {}, {{disk_full}}};
+  CHECK(of_system({book}, {{microservice_down, "sale"}}).size() == 2);
+  CHECK(summaries(of_system(at("n1", {filling, {disk_full}}), at("n2", {filling}))) ==
+        strings{"n1 has no room for more data", "n2 is running out of room"});
+  CHECK(of_system({book, {book_broken, "drinks"}}, {{microservice_down, "drink"}}).size() == 2);  // another shard has another reason
+}
+
+TEST_CASE("conditions: a cause is as severe as its worst symptom") {
+  CHECK(of_system({{dead_letters, "drink"}}, {}).at(0).severity == condition_severity::warning);
+  CHECK(of_system({{dead_letters, "drink"}}, {{book_broken, "drinks", {}, {{dead_letters, "drink"}}}}).at(0).severity ==
+        condition_severity::critical);
+}
+
+TEST_CASE("conditions: one of a newer version keeps its words and its severity") {
+  auto shown = show_condition({microservice_down, "drink", "Why."}, true);
+  shown["type"] = "Newer";
+  const auto read = read_condition(shown);
+  CHECK((read.detail == "drink is down. Why." && read.severity == condition_severity::critical));
+}
+
+TEST_CASE("conditions: only one that halts the node makes its probe DOWN") {
+  const auto status_with = [](condition_type type) { return overall_status(health_report{.conditions = {{type}}}.components()); };
+  CHECK(status_with(journal_blocked) == "DOWN");
+  for (const auto type : {microservice_down, no_leader, outbox_full, step_stuck, book_broken}) CHECK(status_with(type) == "DEGRADED");
+  CHECK(status_with(untrusted_proxy) == "UP");
+}
+
+TEST_CASE("conditions: a component has the status of its duty") {
+  health_report report{{{"backup", nlohmann::json::object()}}};
+  report.add_duty({"backup", {}, std::chrono::milliseconds(-1), "The store is absent."}, {});
+  CHECK(report.components()["backup"]["status"] == "DEGRADED");
+}
+
+}  // namespace crema::condition_test

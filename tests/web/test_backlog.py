@@ -1,0 +1,131 @@
+"""The backlog in the boxes of the console's map: waiting work, its causes, and remedies."""
+
+import pytest
+from playwright.sync_api import expect
+
+from chromium import PHONE
+from cluster import an_order_in_each_shard, leader_of_three_shards
+from crema import drink_of, place, total, wait_until
+from losses import lost_payments, open_items
+from pending_order import SETTINGS as PATIENT
+from pending_order import pending_order
+
+TOKEN = "drill"
+SETTINGS = {"faults.enabled": "true", "http.managementToken": TOKEN, "runtime.poisonAttempts": 2}
+
+
+def open_as_manager(visit, node, path, **options):
+    page = visit(node, path, **options)
+    page.get_by_label("Management token").fill(TOKEN)
+    page.get_by_role("button", name="Open").click()
+    return page
+
+
+def dead_letters(node):
+    return node.get("/actuator/deadletters", headers=node.as_manager).json()
+
+
+def with_dead_letters(node, phone, count=3):
+    fault = {"target": "drink", "kind": "throw"}
+    assert node.post("/actuator/faults", json=fault, headers=node.as_manager).status_code == 201
+    orders = [place(node, phone) for _ in range(count)]
+    wait_until(lambda: len(dead_letters(node)) == count, 30, "the dead letters")
+    assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200
+    return orders
+
+
+def test_a_stopped_context_is_started_where_its_messages_wait(make_node, visit, phone):
+    node = make_node()
+    page = visit(node, "console?system")
+    expect(page.get_by_text("Nothing is stuck")).to_be_visible()
+    node.context("drink").stop()
+    order_id = place(node, phone)
+    page.get_by_role("row").filter(has_text="drink is stopped").get_by_role("link", name=f"drink/{order_id}").click()
+    page.get_by_role("button", name="Start").click()
+    expect(page.get_by_text("Nothing is stuck")).to_be_visible()
+    assert drink_of(node, order_id)
+
+
+def test_a_pending_step_is_shown_with_its_root_and_what_waits_for_it(make_node, visit):
+    node = make_node(PATIENT, system="breakfast")
+    page = open_as_manager(visit, node, "console?context=foodCatalog")
+    with pending_order(node) as order:
+        order.meanwhile(node.patch, "/foodCatalogs/1", json={"stock": 50})
+        backlog = page.get_by_role("region", name="Backlog")
+        expect(backlog.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("order/1Its chain is still in progress.1")
+        actors = page.get_by_role("region", name="Actors")
+        expect(actors.get_by_role("row").filter(has_text="foodCatalog/1")).to_contain_text("waiting held by order/1")
+    expect(page.get_by_text("Nothing is stuck")).to_be_visible()
+
+
+def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):
+    node = make_node(SETTINGS)
+    orders = with_dead_letters(node, phone)
+    page = open_as_manager(visit, node, "console?context=drink")
+    page.get_by_text("make_drink").first.click()
+    expect(page.get_by_text(f'"phoneNumber": "{phone}"').first).to_be_visible()
+    page.get_by_text("Filter these lists").click()
+    page.get_by_label("Aggregate (order/11)").fill(f"drink/{orders[0]}")
+    page.get_by_role("button", name="Filter").click()
+    expect(page.get_by_role("heading", name="Dead letters 1")).to_be_visible()
+    page.get_by_role("button", name="Drop permanently…").click()
+    expect(page.get_by_text("1 selected, 0 skipped.")).to_be_visible()
+    assert len(dead_letters(node)) == 3
+    page.get_by_role("button", name="Confirm (1)").click()
+    expect(page.get_by_text("1 done, 0 skipped.")).to_be_visible()
+    page.get_by_role("link", name="Clear the filter").click()
+    page.get_by_role("button", name="Send again…").click()
+    page.get_by_role("button", name="Confirm (2)").click()
+    expect(page.get_by_text("Nothing is stuck")).to_be_visible()
+    assert dead_letters(node) == []
+    wait_until(lambda: total(node, "drinks") >= 2, what="the drinks")
+    assert len([order_id for order_id in orders if node.get(f"/drinks/{order_id}").status_code == 200]) == 2
+
+
+def test_dead_letters_of_several_shards_are_sent_again(tmp_path, visit):
+    with leader_of_three_shards(tmp_path, SETTINGS) as node:
+        for shard in range(3):
+            assert node.post(f"/actuator/faults?shard={shard}", json={"target": "drink", "kind": "throw"}, headers=node.as_manager).status_code == 201
+        an_order_in_each_shard(node)
+        count = total(node, "orders")
+        wait_until(lambda: len(dead_letters(node)) == count, 30, "the dead letters")
+        assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200
+        page = open_as_manager(visit, node, "console?system")
+        page.get_by_role("button", name="Send again…").click()
+        page.get_by_role("button", name=f"Confirm ({count})").click()
+        expect(page.get_by_text("Nothing is stuck")).to_be_visible()
+        wait_until(lambda: total(node, "drinks") == count, what="all drinks")
+
+
+def test_open_items_are_written_off_with_a_reason(tmp_path, visit, check_accessibility):
+    with lost_payments(tmp_path, 3) as (system, ids):
+        page = visit(system.gateway, "console?system")
+        first = page.get_by_role("row").filter(has_text=ids[0])
+        first.get_by_role("button", name="Resolve").click()
+        expect(page.locator(".notices")).to_contain_text("does not balance")
+        first.get_by_role("button", name="Write off…").click()
+        check_accessibility(page)
+        page.get_by_label("Reason").fill("Paid in cash")
+        page.get_by_role("button", name=f"Write off {ids[0]}").click()
+        expect(page.get_by_role("heading", name="Open items 2")).to_be_visible()
+        assert set(open_items(system.gateway)) == set(ids[1:])
+        page.get_by_role("button", name="Write off all…").click()
+        page.get_by_label("Reason").fill("A lost disk")
+        page.get_by_role("button", name="Confirm (2)").click()
+        expect(page.get_by_role("heading", name="Open items 0")).to_be_visible()
+        page.get_by_text("Settled items").click()
+        expect(first).to_contain_text("written offPaid in cash")
+
+
+@pytest.mark.parametrize("colours", ["light", "dark"])
+def test_it_can_be_used_by_everybody(make_node, visit, phone, colours, check_accessibility):
+    node = make_node(SETTINGS)
+    with_dead_letters(node, phone, 1)
+    node.context("drink").stop()
+    place(node, phone)
+    page = open_as_manager(visit, node, "console?context=drink", colours=colours, size=PHONE)
+    expect(page.get_by_role("cell", name="drink is stopped")).to_be_visible()
+    page.get_by_role("button", name="Move to the dead letters…").click()
+    expect(page.get_by_role("button", name="Confirm (1)")).to_be_enabled()
+    check_accessibility(page)
+    assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
