@@ -2,17 +2,21 @@
 # Builds Crema and starts the cafeteria on http://127.0.0.1:8080 with its data in ./data.
 #   ./run.sh [crema serve arguments]      ./run.sh --listen 127.0.0.1:9090 --data /tmp/cafe      ./run.sh hotel      ./run.sh --all
 #   ./run.sh --cluster 3                  three nodes that serve it together
-#   ./run.sh --services                   one process for each context, and a gateway; --only drink starts one again
+#   ./run.sh --services                   one process for each context, and a gateway
+#   ./run.sh --services --no-restart      a process that you kill stays down; --only drink starts it again: docs/launcher.md
 #   ./run.sh cafe                         builds and starts the café (examples/cafe), with its data in ./data/cafe; also with --cluster or --services
 #   ./run.sh cafe --payments stripe       guests pay online, in a sandbox that runs beside the node; also toss
 #   ./run.sh cafe --payments stripe --payments-key FILE --data data/stripe      at the provider: examples/cafe/docs/payments-guide.md
 # --all has its data in ./data/all, as a directory holds one system or several.
 # Fault injection is enabled unless other machines can reach the node, or you set faults.enabled: docs/faults.md
-# Ctrl-C stops it gracefully. This process becomes the node: `kill -9` of its pid is the crash to try.
+# Ctrl-C stops it gracefully. This process becomes the node, or `crema launch`: `kill -9` of its pid is the crash to try.
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 
+script=$0
+[[ ! $script -ef run.sh ]] || script=./run.sh
+typed=$(printf '%q ' "$script" "$@" | sed 's/ --only[ =][^ ]*//')
 provider=
 if [[ " $*" == *" --payments"* ]]; then
   source "$source_dir/tools/with-payments.sh"
@@ -32,21 +36,28 @@ say_help() {
   exit
 }
 
-arguments=("$@")
+arguments=()  # of the settings
+layout=()     # of `crema launch` alone
 system=cafeteria
 program=crema
-is_cluster=
+only=
 listen=${CREMA_HTTP__LISTEN:-127.0.0.1:8080}
 config=
 
 # Options that take a value, so that the value is not mistaken for the system's name.
 previous=
 for argument in "$@"; do
+  case "$previous $argument" in
+    "--cluster "* | "--only "* | *" --cluster" | *" --only" | *" --cluster="* | *" --only="* | *" --services" | *" --no-restart") layout+=("$argument") ;;
+    "--cluster-listen "* | *" --cluster-listen="*) arguments+=(--set "cluster.listen=${argument#*=}") ;;  # as `config explain` takes it
+    *" --cluster-listen") ;;
+    *) arguments+=("$argument") ;;
+  esac
   case "$previous" in
     --listen) listen=$argument ;;
     --config) config=$argument ;;
     --set) [[ $argument == http.listen=* ]] && listen=${argument#*=} ;;
-    --data | --token | --cluster | --only) ;;
+    --data | --token | --cluster | --cluster-listen | --only) ;;
     *)
       case "$argument" in
         --listen=*) listen=${argument#*=} ;;
@@ -54,7 +65,7 @@ for argument in "$@"; do
         --set=http.listen=*) listen=${argument#--set=http.listen=} ;;
         --help | -h) say_help ;;
         --all) system=--all ;;
-        --cluster | --services) is_cluster=yes ;;
+        --only | --only=*) only=yes ;;
         -*) ;;
         cafe) system=cafe program=cafe ;;
         *) system=$argument ;;
@@ -66,10 +77,9 @@ for argument in "$@"; do
 done
 
 [[ -z $provider || $program == cafe ]] || refuse_payments "Only the café takes payments: ./run.sh cafe --payments $provider"
-[[ -z $is_cluster ]] || exec "$source_dir/tools/run-cluster.sh" "$program" "$@" ${provider:+--payments "$provider"}
 
 # Before the build, which may take minutes.
-"$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
+[[ -n $only ]] || "$source_dir/tools/require-free.sh" ", or choose another address: ./run.sh --listen 127.0.0.1:9090" "$listen"
 "$source_dir/tools/install-deps.sh"
 default_config=$source_dir/config/$system.json
 [[ $program == cafe ]] && default_config=$source_dir/examples/cafe/config/cafe.json
@@ -77,12 +87,12 @@ default_config=$source_dir/config/$system.json
 
 [[ $system == --all && -z $config && -z ${CREMA_CONFIG:-} ]] && export CREMA_DATA__DIRECTORY=${CREMA_DATA__DIRECTORY:-./data/all}
 
-# The first start builds only what the cafeteria needs, and the rest of crema while it serves. Other systems, and settings of the modules
-# that crema-cafeteria lacks, wait for the complete program.
+# The first start builds only what the cafeteria needs, and the rest of crema while it serves. Other systems and layouts, and settings
+# of the modules that crema-cafeteria lacks, wait for the complete program.
 binary=$source_dir/build/release/$program
 if ! is_built; then
   echo "Building $program. The first build takes 7 to 10 minutes on two cores." >&2
-  if [[ $system == cafeteria ]]; then
+  if [[ $system == cafeteria && ${#layout[@]} == 0 ]]; then
     "$source_dir/tools/build.sh" release crema-cafeteria
     [[ -e $binary ]] || { cp "$stand_in" "$binary" && touch -d @1 "$binary"; }  # so old that ninja replaces it
     ! "$binary-cafeteria" config explain "${arguments[@]}" >/dev/null 2>&1 || binary+=-cafeteria
@@ -90,13 +100,31 @@ if ! is_built; then
 fi
 [[ $binary == *-cafeteria ]] || "$source_dir/tools/build.sh" release "$program"
 
-"$source_dir/tools/may-enable-faults.sh" "$binary" "${arguments[@]}" && arguments+=(--set faults.enabled=true)
-
 # A node that listens on every address is reached by the local one.
-url=http://${listen/#0.0.0.0:/127.0.0.1:}
+urls=("http://${listen/#0.0.0.0:/127.0.0.1:}")
+command=(serve)
+data=
+as_node=()  # `config explain` accepts the settings of a cluster only with these
+if ((${#layout[@]})); then
+  command=(launch "${layout[@]}")
+  as_node=(--set cluster.contexts=none --set cluster.node=gateway --set cluster.join=127.0.0.1:7000)
+  nodes=$("$binary" "${command[@]}" --dry-run "${arguments[@]}")
+  mapfile -t urls < <(cut -d ' ' -f 2 <<<"$nodes")
+  data=$(dirname -- "$(cut -d ' ' -f 3- <<<"${nodes%%$'\n'*}")")
+  ((${#urls[@]} <= 10)) || : "${CREMA_SANDBOX_LISTEN:=127.0.0.1:$((${urls[-1]##*:} + 1))}"  # a node has its usual port
+  # Health offers this command, so it must have no secret.
+  [[ $typed =~ [Tt]oken|[Ss]ecret|[Pp]assword|:// ]] && start_command= || start_command="$typed--only {node}"
+  command+=(--set "cluster.startCommand=$start_command")
+fi
+url=${urls[0]}
+
+if "$source_dir/tools/may-enable-faults.sh" "$binary" "${arguments[@]}" "${as_node[@]}"; then
+  arguments+=(--set faults.enabled=true)
+  ((${#layout[@]} == 0)) || command+=(--set cluster.allowOpen=faults.enabled)  # the last run may have had none
+fi
 
 if [[ -n $provider ]]; then
-  prepare_payments "$provider" "" "$url" "$binary" "${arguments[@]}"
+  prepare_payments "$provider" "$data" "${urls[*]}" "$binary" "${arguments[@]}" "${as_node[@]}"
   arguments+=("${payment_settings[@]}")
 fi
 
@@ -136,11 +164,16 @@ build_the_rest() {
   fi
 }
 
-# The node replaces this process (exec), so a detached process waits for its readiness.
-node=$$
-( (
-  while kill -0 "$node" 2>/dev/null; do
-    if curl -fs -o /dev/null --max-time 1 "$url/actuator/health/readiness"; then
+is_ready() {
+  local one
+  for one in "${urls[@]}"; do curl -fs -o /dev/null --max-time 1 "$one/actuator/health/readiness" || return; done
+}
+
+# The program replaces this process (exec), so a detached process waits for its readiness.
+pid=$$
+[[ -n $only ]] || ( (
+  while kill -0 "$pid" 2>/dev/null; do
+    if is_ready; then
       print_first_commands
       [[ $binary != *-cafeteria ]] || build_the_rest
       exit
@@ -148,4 +181,4 @@ node=$$
     sleep 0.2
   done
 ) & )
-exec "$binary" serve "${arguments[@]}"
+exec "$binary" "${command[@]}" "${arguments[@]}"

@@ -206,11 +206,13 @@ void node::start() {
   shared_ = std::make_unique<services>(*given_.system, settings_, *given_.time, *given_.store, *journal_, *given_.metrics, *given_.traces,
                                        faults_, given_.shard_map);
   shared_->sink = given_.sink;
+  shared_->busy_slots = given_.busy_slots;
   shared_->transport = given_.transport;
   if (given_.transport && settings_.faults_enabled)
     shared_->transport = with_faults(given_.transport, {*given_.time, faults_, shared_->spans, shared_->directory, answers_});
   if (settings_.place.shards > 1) connect_partners(give_up);
   shared_->is_shard_down = given_.is_shard_down;
+  shared_->is_shard_restarting = given_.is_shard_restarting;
   shared_->references =
       std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
   shared_->dispatcher.count_stored();

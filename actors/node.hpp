@@ -20,6 +20,7 @@
 #include "actors/runtime/message_batch.hpp"
 #include "actors/settings.hpp"
 #include "actors/stored_queries.hpp"
+#include "actors/supervision/node_slots.hpp"
 #include "core/base/process/lifetime_guard.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/metrics.hpp"
@@ -68,9 +69,12 @@ struct node_dependencies {
   // Only with several shards
   std::string name{};                                       ///< of this node, for traces
   std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
+  std::shared_ptr<node_slots> busy_slots{};                 ///< set: the shards of this node share the slots of each bulkhead
   const storage::shard_map* shard_map = nullptr;
   /// Whether the shard's microservice is known to be down, so that no ask waits for it. Any thread.
   std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
+  /// Whether the shard's leader has stopped on purpose and is expected back, so that chains wait for it. Any thread.
+  std::function<bool(shard_id)> is_shard_restarting = [](shard_id) { return false; };
   /// The shard has no other replica, so its disk may have been reverted unnoticed. It is not ready before its partners have answered.
   bool awaits_confirmation = false;
   /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.

@@ -43,6 +43,9 @@ struct fitness_limits {
   std::chrono::milliseconds clock_offset_max{2000};
 };
 
+/// The default for each microservice, so that it can grow to three nodes.
+inline constexpr std::uint32_t microservice_shards = 3;
+
 struct node_settings {
   std::string node;                                  ///< its name; empty: standalone
   std::string name = "crema";                        ///< of the cluster
@@ -55,7 +58,9 @@ struct node_settings {
   fitness_limits fitness = {};
   std::vector<std::string> contexts = {};       ///< that this node runs, or "none"; empty: the system is not split
   std::vector<std::string> microservices = {};  ///< the groups of core/declaration/microservices.hpp
-  std::string microservice = {};                ///< the stored name of the one with `contexts`; empty: a gateway
+  std::uint32_t spare_microservices = 1;
+  std::vector<std::string> added_microservices = {};
+  std::string microservice = {};  ///< the stored name of the one with `contexts`; empty: a gateway
 };
 
 }  // namespace crema::cluster

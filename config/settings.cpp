@@ -11,6 +11,7 @@
 #include "core/base/calendar/cron_calendar.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
+#include "core/queries/stored.hpp"
 
 namespace crema::config {
 
@@ -67,7 +68,8 @@ void bind_runtime(const binder& bind, actors::runtime_settings& s, http::server_
   bind(s.ask_time_limit, "runtime.askTimeoutMs", integer(1, 10 * minute_ms, "ms"),
        "Maximum time that a context waits for another context's reply.");
   bind(http.request_time_limit_ms, "runtime.requestTimeoutMs", integer(1, 10 * minute_ms, "ms"),
-       "Maximum duration of a request, including all its steps. After this time, the request has no effect and returns 504.");
+       "Maximum duration of a request, including all its steps. After this time, the request has no effect and returns 504. Also the "
+       "longest time for which requests wait for a microservice that was stopped.");
   bind(s.step_timeout, "runtime.stepTimeoutMs", integer(100, hour_ms, "ms"),
        "Maximum time for one call of a rule, policy, projection or reader. After it, the thread is replaced and the message becomes a "
        "dead letter.");
@@ -234,7 +236,7 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
        with_program_name(
            "Number of shards. Each has its own journal and leader, so more cores and nodes can process writes. Use 24 in a "
            "cluster, the same on all nodes. A standalone node needs one for every four cores. Only 'crema restore --shards' can "
-           "change it."));
+           "change it. With cluster.contexts, it counts the shards of each microservice, and the default is 3."));
   bind(s.replicas, "cluster.replicas", integer(0, 64),
        "Number of replicas per shard: 3 tolerate the loss of one node, 5 the loss of two. Additional nodes add capacity. 0 puts every "
        "shard on every node. It must be the same on all nodes.");
@@ -244,12 +246,18 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
   bind(s.microservices, "cluster.microservices", list(),
        "Groups of contexts that share a microservice, such as order+payment+sale. Each other context is a microservice by itself. Use the "
        "same list on all nodes. cluster.shards and cluster.replicas then apply to each microservice.");
+  bind(s.spare_microservices, "cluster.spareMicroservices", integer(0, 61),
+       "Number of microservices that can be added to a running system, including those that were. Their shards exist from the first "
+       "start, so only a restore can change it. It must be the same on all nodes.");
+  bind(s.added_microservices, "cluster.addedMicroservices", list(),
+       "Microservices that were added after the first start, each as a context or a group. Append a new one, and never change the order. "
+       "A program that does not declare one ignores it.");
   bind(s.join, "cluster.join", list("HOST:PORT", is_host_and_port),
        "Peer addresses (cluster.listen) of the cluster's nodes, which may include this node. Use the same list on all nodes. A new cluster "
        "starts once all listed nodes are up.");
   bind(s.remove_after, "cluster.removeAfterMs", integer(0, 24 * hour_ms, "ms"),
        "Time after which an unresponsive node is removed from the cluster, unless it is listed in cluster.join. Intended for autoscaling. "
-       "0 disables automatic removal.");
+       "Such a node of a microservice also leaves the cluster when it is stopped. 0 disables automatic removal.");
   bind(s.peer_connections.listen, "cluster.listen", text("HOST:PORT", is_host_and_port),
        "Address on which the node accepts connections from other nodes.");
   bind(s.peer_connections.advertise, "cluster.advertise", text(), "Address advertised to other nodes. If empty, cluster.listen is used.");
@@ -407,6 +415,9 @@ std::optional<std::string> contradiction_in(const values& v) {
     return "cluster.contexts is set, but cluster.join is not: list the peer addresses of all microservices (docs/microservices.md)";
   if (!is_split && !v.get_list("cluster.microservices").empty())
     return "cluster.microservices is set, but cluster.contexts is not: name this node's contexts with --contexts, or none for a gateway";
+  if (std::ssize(v.get_list("cluster.addedMicroservices")) > v.get_int("cluster.spareMicroservices"))
+    return "cluster.addedMicroservices lists more than cluster.spareMicroservices allows: put the new context into a group of "
+           "cluster.microservices, or restore a backup with --microservices";
   if (v.get_int("cluster.replicas") != 0 && v.get_int("cluster.shards") <= 1 && !is_split)
     return "cluster.replicas is set, but there is only one shard, so additional nodes would be idle: set cluster.shards to 2 or more";
   if (v.get_bool("faults.enabled") && !has("http.managementToken") && !is_loopback(v.get_text("http.listen")))
@@ -477,6 +488,15 @@ void check_services(const system_declaration& system, const system_settings& set
     if (!c.service || !c.service->check_settings || !c.is_used(settings)) continue;
     if (const auto wrong = c.service->check_settings(settings); !wrong.empty()) throw config_error(system_prefix + wrong);
   }
+}
+
+shard_id shards_of_microservice(const values& v, shard_id microservices) {
+  const auto most = static_cast<shard_id>(shard_mask().size() - 1) / microservices;
+  const auto wanted = v.origin("cluster.shards") == "default" ? std::clamp<shard_id>(most, 1, cluster::microservice_shards)
+                                                              : static_cast<shard_id>(v.get_int("cluster.shards"));
+  if (wanted <= most) return wanted;
+  throw config_error("cluster.shards is " + std::to_string(wanted) + ", but each of " + std::to_string(microservices) +
+                     " microservices, including the spare ones, can have " + std::to_string(most) + " at most");
 }
 
 bool requires_sign_in(const values& v) {

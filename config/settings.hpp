@@ -53,4 +53,7 @@ check ca_file_needs_https(std::string ca_file, std::string url);
 void bind_settings(const binder& bind, node_settings& n);
 void bind_system(const binder& bind, const system_declaration& system, const std::string& system_prefix, node_settings& n);
 
+/// cluster.shards in a system with this many microservices, including the spare ones. Throws config_error if they cannot have so many.
+shard_id shards_of_microservice(const values& v, shard_id microservices);
+
 }  // namespace crema::config

@@ -185,6 +185,7 @@ if(NOT CREMA_SANITIZE)
   set_tests_properties(${one_allocator} PROPERTIES FAIL_REGULAR_EXPRESSION " (mall[a-z0-9_]+|[a-z_]*alloc|[a-z_]*memalign|free)@+GLIBC_")
 endif()
 crema_tests(app/cli LINKS app_cli app_drill app_new Boost::headers)
+crema_tests(app/launch LINKS app_launch behaviors_cafeteria)
 add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/mutants/mutants_test.py)
 set_tests_properties("layering: every include is allowed" "links: every file that is named exists" "mutants: each patch applies" PROPERTIES LABELS default)
 

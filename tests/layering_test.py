@@ -106,9 +106,10 @@ RULES = {
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     "app/drill": Rule(["app/drill", "app/outbound", "core/base/process"], ["nlohmann/json"], beside=True),
     "app/backup": Rule([*CORE, "actors/runtime/clock.hpp", "app/backup", "app/outbound", "core/base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
+    "app/launch": Rule([*CORE, "app/cli", "app/launch", "app/outbound", "config", "core/base/process", "storage/kv/directory"], headers=["cluster/transport/development_certificates.hpp"]),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/client": Rule([*CORE, "app/client", "core/base", "core/feed", "http"], ["nlohmann/json"]),
-    "app/serve": Rule([*CORE, "app/cli", "app/client", "app/serve", "app/commands", "app/module", "app/outbound", "core/base", "config", "core/feed", "http", "storage"], ["nlohmann/json"]),
+    "app/serve": Rule([*CORE, "app/cli", "app/client", "app/serve", "app/commands", "app/launch", "app/module", "app/outbound", "core/base", "config", "core/feed", "http", "storage"], ["nlohmann/json"]),
     # The commands that app/serve runs. They assemble the components, and use no library directly.
     "app/commands": Rule([*CORE, "actors", "app/backup", "app/cli", "app/commands", "app/module", "app/outbound", "core/base", "cluster", "config", "core/feed", "http", "storage"]),
     "app/outbound": Rule([*CORE, "core/base/telemetry", "app/outbound"], ["libcurl", "nlohmann/json"], only={"OpenSSL": lambda path: path == "app/outbound/client.cpp"}),

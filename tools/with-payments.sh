@@ -2,7 +2,7 @@
 # Runs a node with payments. It uses the real provider if its key file is set, and otherwise starts the sandbox.
 #   tools/with-payments.sh stripe|toss DATA_DIRECTORY NODE_URL -- PROGRAM serve [ARGUMENTS]
 # The sandbox listens on $CREMA_SANDBOX_LISTEN (127.0.0.1:8090) and keeps its ledger in DATA_DIRECTORY/sandbox. It ends with Ctrl-C, or
-# ten minutes after the node. run.sh and run-cluster.sh source this file for its functions.
+# ten minutes after the node. run.sh sources this file for its functions.
 
 payment_tools=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
 declare -A key_settings=([stripe]=stripe.apiKeyFile [toss]=toss.secretKeyFile)

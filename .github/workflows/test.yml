@@ -24,7 +24,7 @@ jobs:
           path: .ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
-      - uses: mamba-org/setup-micromamba@v2 # for tests/tools/install-s3.sh
+      - uses: mamba-org/setup-micromamba@v2 # for tests/tools/install-s3.sh and install-caddy.sh
         with: { init-shell: none }
       - run: git config --global --add safe.directory "$PWD"
       - if: github.event_name != 'schedule'

@@ -19,6 +19,7 @@ namespace {
 constexpr milliseconds look_at_open_asks_every{10};
 constexpr milliseconds resend_after{250};  // an ask or a verdict
 constexpr milliseconds probe_shard_every{250};
+constexpr milliseconds repeat_during_restart_every{100};
 constexpr int unanswered_probes_max = 3;         // then the circuit opens, so after a second of silence
 constexpr std::uint64_t numbers_reserved = 256;  // at a time, in each context
 
@@ -78,7 +79,7 @@ class ask_client : public base_actor {
   struct open_ask {
     outgoing_ask ask;
     std::string body;
-    std::int64_t sent_ms = 0;
+    std::int64_t since_ms = 0, sent_ms = 0;
     std::uint64_t server = 0;  // the incarnation for which it was first sent
   };
   struct awaited_vote {
@@ -112,7 +113,7 @@ class ask_client : public base_actor {
     try {
       body = encode_ask(*ask, shared_.types);
     } catch (const std::exception& e) { return fail(ask, e); }
-    unsent_.push_back({std::move(ask), std::move(body)});
+    unsent_.push_back({std::move(ask), std::move(body), shared_.time.steady_ms()});
     send_unsent();
     arm();
   }
@@ -285,9 +286,9 @@ class ask_client : public base_actor {
       a.ask->chain()->must_repeat = true;
       a.ask.answer({.refused = rejection::overloaded("'" + partner_of(a.ask) + "' cannot take the request now; try again.")});
     }
-    unsent_.remove_if([&](open_ask& a) { return gives_up(a.ask, now_ms); });
+    unsent_.remove_if([&](open_ask& a) { return gives_up(a, now_ms); });
     for (auto at = sent_.begin(); at != sent_.end();) {
-      if (gives_up(at->second.ask, now_ms)) {
+      if (gives_up(at->second, now_ms)) {
         at = sent_.erase(at);
         continue;
       }
@@ -303,7 +304,7 @@ class ask_client : public base_actor {
   void look_at_votes(std::int64_t now_ms) {
     for (auto at = awaited_votes_.begin(); at != awaited_votes_.end();) {
       auto& [id, vote] = *at++;
-      if (is_unreachable(vote.from) || now_ms >= vote.deadline_ms) {
+      if (is_unreachable(vote.from) || shared_.is_shard_restarting(vote.from) || now_ms >= vote.deadline_ms) {
         end_vote(id, false);
       } else if (now_ms - vote.sent_ms >= resend_after.count()) {
         vote.sent_ms = now_ms;
@@ -316,7 +317,7 @@ class ask_client : public base_actor {
   void probe_if_silent(shard_id to, std::int64_t now_ms) {
     auto& shard = shards_[to];
     if (!shard.probe_at_ms || now_ms < *shard.probe_at_ms) return;
-    if (shared_.is_shard_down(to)) {  // its return is known without a probe, and sooner
+    if (shared_.is_shard_down(to) || shared_.is_shard_restarting(to)) {  // its return is known without a probe, and sooner
       shared_.open_circuits &= ~(std::uint64_t{1} << to);
       return shard.stop_probing();
     }
@@ -327,15 +328,28 @@ class ask_client : public base_actor {
     if (shard.is_open()) set_circuit(to, true);
   }
 
-  bool gives_up(outgoing_ask& ask, std::int64_t now_ms) const {
+  bool gives_up(open_ask& a, std::int64_t now_ms) const {
+    auto& ask = a.ask;
     if (!ask->chain()->is_open())
       ask.answer({.refused = chain_has_ended()});
     else if (is_unreachable(ask.to()))
       refuse_as_unreachable(ask);
+    else if (shared_.is_shard_restarting(ask.to()))
+      return repeats_for_restart(a, now_ms);
     else if (now_ms >= ask->deadline_ms)
       ask.answer({.refused = rejection::timed_out("'" + partner_of(ask) + "' did not answer in time.")});
     else
       return false;
+    return true;
+  }
+
+  // The chain waits by running again. So it holds no aggregate and no slot of a bulkhead for long, and only its root's deadline limits it.
+  bool repeats_for_restart(open_ask& a, std::int64_t now_ms) const {
+    const auto time_ms = a.ask->deadline_ms - a.since_ms;
+    if (now_ms - a.since_ms < std::min(repeat_during_restart_every.count(), time_ms / 2)) return false;
+    if (time_ms > 2 * look_at_open_asks_every.count()) a.ask->chain()->must_repeat = true;
+    const auto shard = capitalized(describe_shard(shared_.system, {a.ask.to(), place_.shards}));
+    a.ask.answer({.refused = rejection::overloaded(shard + " is restarting, and was not back in time.")});
     return true;
   }
 

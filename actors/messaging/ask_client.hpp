@@ -50,6 +50,7 @@ struct ask_client_dependencies : shard_dependencies {
   const std::function<void(const message_batch&)>& send_to_shard;
   std::atomic<std::uint64_t>& open_circuits;  ///< a bit for each shard that is silent
   const std::function<bool(shard_id)>& is_shard_down;
+  const std::function<bool(shard_id)>& is_shard_restarting;
 };
 
 /// `parent` monitors it.

@@ -35,6 +35,8 @@ class bulkhead : public supervisor {
     ++shared_.contexts[context_.index].lanes_closed;
   }
 
+  ~bulkhead() override { report_slots(0); }
+
   // one_for_one, because each partition has its own fence and reloads from disk.
   caf::behavior make_behavior() override {
     start_partitions();
@@ -50,6 +52,7 @@ class bulkhead : public supervisor {
     for (auto& [number, c] : calls_) send_reply(c.asker, {c.ask, context.stopped ? stopped : rejection::failed(restarted)});
     calls_.clear();
     slots_.clear();
+    report_slots(0);
     refuse_all(context.stopped ? stopped : rejection::overloaded(restarted));
     if (!owns_partitions_) {
       --context.lanes_closed;
@@ -135,15 +138,28 @@ class bulkhead : public supervisor {
 
   // Admission
 
+  // What the other shards of the node leave. One at least, because only the end of its own calls wakes this bulkhead.
+  std::size_t slots_max() const {
+    const auto elsewhere = busy_slots_ ? (*busy_slots_)[context_index_].load(std::memory_order_relaxed) - reported_slots_ : 0;
+    return settings_.concurrent_max - std::min(elsewhere, settings_.concurrent_max - 1);
+  }
+
+  void report_slots(std::size_t count) {
+    const auto now = static_cast<std::uint32_t>(count);
+    if (busy_slots_ && now != reported_slots_)
+      (*busy_slots_)[context_index_].fetch_add(now - std::exchange(reported_slots_, now), std::memory_order_relaxed);
+  }
+
   void receive(delivery_ptr d) {
     const auto now_us = shared_.time.steady_us();
+    if (busy_slots_ && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have left a slot
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
     admit({std::move(d), now_us}, now_us);
   }
 
   void admit(queued_ask q, std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) return refuse(q, circuit_is_open(now_us));
-    if (slots_.size() < settings_.concurrent_max) {
+    if (slots_.size() < slots_max()) {
       // The mean, because an idle slot costs nothing. A partner that is not called for a while gets a new chance.
       if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return refuse(q, too_little_time());
       return start_call(std::move(q), now_us);
@@ -178,7 +194,7 @@ class bulkhead : public supervisor {
 
   void start_queued(std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) refuse_all(circuit_is_open(now_us));
-    while (slots_.size() < settings_.concurrent_max && !(continued_.empty() && new_.empty())) {
+    while (slots_.size() < slots_max() && !(continued_.empty() && new_.empty())) {
       auto& queue = continued_.empty() ? new_ : continued_;
       auto q = std::move(queue.front());
       queue.pop_front();
@@ -368,7 +384,7 @@ class bulkhead : public supervisor {
   // No call can reach a partner whose slots are all stuck, so none could fail and open the circuit.
   void refuse_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
     refuse(q, too_many_waiting());
-    if (overdue_slots_ < settings_.concurrent_max || !breaker_.admit(now_us / 1000)) return;
+    if (overdue_slots_ < std::max(slots_.size(), slots_max()) || !breaker_.admit(now_us / 1000)) return;
     breaker_.report(now_us / 1000, call_result::failure, 0);
     publish();
   }
@@ -384,6 +400,7 @@ class bulkhead : public supervisor {
   }
 
   void publish() {
+    report_slots(slots_.size());
     if (!owns_partitions_) return;
     if (breaker_.state() == circuit_state::open && !children().empty()) arm();
     publish_circuit(breaker_, status_, context_.name, shared_.time, last_error_);
@@ -395,6 +412,9 @@ class bulkhead : public supervisor {
   const bulkhead_settings settings_ = shared_.contexts[context_.index].settings.bulkhead;
   const milliseconds partner_time_ = std::min(settings_.call_timeout, shared_.settings.ask_time_limit);  // the most that an ask can have
   bulkhead_status& status_ = shared_.contexts[context_.index].bulkhead;
+  const std::shared_ptr<node_slots> busy_slots_ = shared_.busy_slots;  // the destructor uses these three, and nothing that is shared
+  const std::uint16_t context_index_ = context_.index;
+  std::uint32_t reported_slots_ = 0;
   bool owns_partitions_ = false;
   std::map<std::size_t, pending_restart> restarts_;  // by partition
 

@@ -4,7 +4,7 @@
 // timeout. An ask that could not finish in time is refused at once (core/messages/admission_control.hpp).
 //
 // A slot stands for an aggregate that is at work. All calls to one aggregate share it, and it is held until their work ends, also after
-// their callers have timed out.
+// their callers have timed out. In a microservice, the shards that a node leads share one limit, so each further node adds slots.
 //
 // The circuit judges only the partner's own time: not the wait in a mailbox, and not the time or the failure of the partner's partners. A
 // crash of a partition counts as a failed call, and so does a refusal while every slot is held by a call that has timed out.

@@ -100,8 +100,8 @@ class root_supervisor : public supervisor {
       return spawn_arrivals(
           *this, {{s, s.locations, s.directory, s.send_to_shard, s.is_shard_down}, s.records, s.contexts, s.dispatcher, s.unreadable});
     if (which == "askClient")
-      return spawn_ask_client(*this,
-                              {s, s.records, s.contexts, s.transactions, s.directory, s.send_to_shard, s.open_circuits, s.is_shard_down});
+      return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.directory, s.send_to_shard, s.open_circuits,
+                                      s.is_shard_down, s.is_shard_restarting});
     if (which == "askServer")
       return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.spans, s.directory, s.send_to_shard});
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, s.send_to_shard});

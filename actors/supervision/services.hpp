@@ -31,6 +31,7 @@
 #include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/unreadable_input.hpp"
+#include "actors/supervision/node_slots.hpp"
 #include "actors/supervision/supervision_registry.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/metrics.hpp"
@@ -53,10 +54,12 @@ struct services : shard_dependencies {
   std::shared_ptr<service_transport> transport;
   std::function<void(const message_batch&)> send_to_shard;
   std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
+  std::function<bool(shard_id)> is_shard_restarting = [](shard_id) { return false; };
   purge_check unpurged_copy;
   std::shared_ptr<reference_data> references;
-  const std::uint64_t first_sequence;  ///< where this run of the node began in the journal
-  const std::string history;           ///< id of the history that the journal continues
+  std::shared_ptr<node_slots> busy_slots;  ///< as in node_dependencies
+  const std::uint64_t first_sequence;      ///< where this run of the node began in the journal
+  const std::string history;               ///< id of the history that the journal continues
   const bool keeps_creation_times;
   record_ages ages;
   record_clock records;

@@ -13,8 +13,10 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <ostream>
+#include <sstream>
 
 #include <crema/text.hpp>
+#include "app/cli/node_announcer.hpp"
 #include "app/cli/remote.hpp"
 #include "app/cli/sql_export.hpp"
 #include "config/registry.hpp"
@@ -32,6 +34,7 @@ namespace {
 constexpr auto examples = R"(Examples:
   crema serve                                       {system} on http://127.0.0.1:8080, data in ./data
   crema serve --set log.level=debug
+  crema launch --services                           one process for each context, and a gateway
   crema config explain                              every setting: meaning, default, bounds, value, origin
   crema events --follow                             print new events as they are recorded
   crema supervisors                                 the supervision tree, with circuits, slots and restarts
@@ -172,6 +175,8 @@ struct arguments {
   settlement_options settlement;
   call_options call;
   fault_options fault;
+  launch_options launch;
+  bool as_services = false;
   std::optional<std::uint64_t> fault_id;
 };
 
@@ -179,8 +184,10 @@ class command_line {
  public:
   command_line(const actions& does, std::ostream& out, std::ostream& err) : actions_(does), out_(out), err_(err) {
     args_.system = does.systems.at(0);
+    args_.config_file = does.presets.file.string();
     app_.require_subcommand(1);
     add_serve();
+    add_launch();
     add_context();
     add_health();
     add_supervisors();
@@ -222,7 +229,12 @@ class command_line {
     app_.footer(examples);  // last: a command begins with the footer that its parent has by then
   }
 
+  bool has_command(const std::string& name) const {
+    return !app_.get_subcommands([&](const CLI::App* command) { return command->get_name() == name; }).empty();
+  }
+
   int run(int argc, const char* const* argv) {
+    args_.launch.typed.assign(argv, argv + argc);
     if (const auto unknown = unknown_command(argc, argv)) return complain(*unknown);
     try {
       app_.parse(argc, argv);
@@ -326,7 +338,7 @@ class command_line {
   // Groups the commands by task in --help. The manuals and the shell's completion find them under headings that end with "commands:".
   static std::string heading_of(std::string_view command) {
     const auto is_one_of = [&](std::initializer_list<std::string_view> names) { return std::ranges::count(names, command) > 0; };
-    if (is_one_of({"serve", "config", "cluster", "new", "version"})) return "Setup commands";
+    if (is_one_of({"serve", "launch", "config", "cluster", "new", "version"})) return "Setup commands";
     if (is_one_of({"health", "supervisors", "actors", "holds", "schedules", "books", "events", "trace"})) return "Inspection commands";
     if (is_one_of({"context", "outbox", "calls", "deadletters", "losses"})) return "Repair commands";
     if (is_one_of({"export", "verify", "backup", "restore", "recover", "check-upgrade", "forget"})) return "Data commands";
@@ -369,7 +381,7 @@ class command_line {
 
   void add_serve() {
     auto& c = add_command(app_, "serve", "Run a node", [this] {
-      return actions_.serve({args_.system, settings(), [this] { return settings(); }});
+      return actions_.serve({args_.system, settings(), [this] { return settings(); }, sources()});
     });
     take_system_or_all(c);
     take_settings(c);
@@ -393,6 +405,31 @@ class command_line {
         "Stop it with SIGTERM: requests in flight finish first.");
   }
 
+  void add_launch() {
+    auto& c = add_command(app_, "launch", "Run microservices or a cluster on this machine, and supervise the processes",
+                          [this] { return actions_.launch(launching()); });
+    auto& o = args_.launch;
+    take_system(c, "SYSTEM");
+    auto* const services = c.add_flag("--services", args_.as_services, "One node for each microservice, and a gateway");
+    c.add_option("--cluster", o.nodes, "This many nodes, each with all contexts")->check(CLI::Range(1, 9))->excludes(services);
+    c.add_option("--only", o.only, "Start only this node, beside the others")->type_name("NAME");
+    c.add_flag_callback(
+        "--no-restart", [&o] { o.restarts = false; }, "Leave a process down when it has ended");
+    c.add_flag("--dry-run", o.dry_run, "Print the name, URL and directory of each node, and start nothing");
+    take_settings(c);
+    c.get_option("--data")->description("The directory that has those of the nodes; default: SYSTEM/LAYOUT in data.directory");
+    c.add_option("--listen", args_.listen, "The first node's HTTP address; the others have the next ports")->type_name("HOST:PORT");
+    c.add_option("--cluster-listen", args_.node_listen, "The same for peer connections")->type_name("HOST:PORT");
+    c.footer(
+        "A process that crashes is restarted with a backoff. After SIGTERM, it is restarted at once, from the program's current file.\n"
+        "Ctrl-C, or closing the terminal, stops all. See docs/launcher.md.\n"
+        "Examples:\n"
+        "  crema launch --services\n"
+        "  crema launch --cluster 3 --listen 127.0.0.1:9090 --cluster-listen 127.0.0.1:9100\n"
+        "  crema launch --services --no-restart              a process that you kill stays down\n"
+        "  crema launch --services --only {other}            start it again");
+  }
+
   void add_context() {
     auto& group = add_group("context", "List, stop and start the contexts of a running node");
     add_remote(group, "list", "List the contexts and their states", [this] {
@@ -409,7 +446,7 @@ class command_line {
 
   void add_health() {
     auto& c = add_remote(app_, "health", "List what is wrong in the whole system, and what to do",
-                         [this] { return show_health(node(), args_.live); });
+                         [this] { return show_health(args_.live ? node() : any_node(), args_.live); });
     c.add_flag("--live", args_.live, "Check only the liveness of this node; a node that fails this check needs a restart");
     c.footer(
         "Every node gives the same list. Exit code 0: UP. 1: DEGRADED, or no response.\nThe fault may be in another process, so a probe "
@@ -449,7 +486,7 @@ class command_line {
   void add_cluster() {
     auto& group = add_group("cluster", "Inspect and manage the nodes of a cluster");
     auto& s = add_remote(group, "status", "Show leaders, followers and problems",
-                         [this] { return args_.watch ? watch_cluster(node(), err_) : show_cluster(node()); });
+                         [this] { return args_.watch ? watch_cluster(any_node(), err_) : show_cluster(any_node()); });
     s.add_flag("--watch", args_.watch, "Refresh every second");
     auto& d = add_remote(group, "drain", "Take a node out of service, and wait until it can be stopped",
                          [this] { return drain_node(node(), args_.node_name, args_.timeout, err_); });
@@ -901,8 +938,10 @@ class command_line {
     c.footer("Examples:\n  crema config explain --config settings.json\n  crema config explain | grep -A3 bulkhead.openMs");
   }
 
-  config::values settings() const {
-    config::sources from{args_.config_file, config::process_environment(), {}};
+  config::values settings() const { return config::load(actions_.settings(args_.system), sources()); }
+
+  config::sources sources() const {
+    config::sources from{args_.config_file, config::process_environment(), actions_.presets.flags};
     for (const auto& s : args_.sets) {
       const auto equals = s.find('=');
       if (equals == std::string::npos) throw usage_error("--set " + s + ": must be NAME=VALUE");
@@ -915,7 +954,21 @@ class command_line {
     if (!args_.join.empty()) from.flags.push_back({"cluster.join", CLI::detail::join(args_.join, ","), "--join"});
     if (!args_.contexts.empty()) from.flags.push_back({"cluster.contexts", args_.contexts, "--contexts"});
     if (!actions_.inherited_address.empty()) from.flags.push_back({"http.listen", actions_.inherited_address, "LISTEN_FDS"});
-    return config::load(actions_.settings(args_.system), from);
+    return from;
+  }
+
+  launch_options launching() const {
+    const auto declared = actions_.settings(args_.system);
+    config::registry unchecked;
+    for (const auto& d : declared.all()) unchecked.add(d.name, d, d.meaning, d.default_value);
+    auto o = args_.launch;
+    o.system = args_.system;
+    o.settings = config::load(unchecked, sources());
+    if (!args_.as_services && o.nodes == 0) throw usage_error("choose a layout: --services, or --cluster 3");
+    o.serve_command = {o.typed.front(), "serve", o.system};
+    if (!args_.config_file.empty()) o.serve_command.insert(o.serve_command.end(), {"--config", args_.config_file});
+    for (const auto& s : args_.sets) o.serve_command.insert(o.serve_command.end(), {"--set", s});
+    return o;
   }
 
   restore_options restoring() const {
@@ -938,6 +991,26 @@ class command_line {
 
   remote node() const { return {args_.url, args_.token, out_, args_.json}; }
 
+  // For a report that every node gives. If the node at --url is down, another one of its launcher is asked.
+  remote any_node() const {
+    const auto answers = [](const remote& one) {
+      constexpr std::chrono::seconds limit{2};
+      try {
+        one.send(one.request("GET", "/actuator/health/liveness", {}, limit));
+        return true;
+      } catch (const unreachable&) { return false; }
+    };
+    const auto urls = announced_nodes(args_.url);
+    if (urls.empty() || answers(node())) return node();
+    for (const auto& url : urls) {
+      remote other(url, args_.token, out_, args_.json);
+      if (!answers(other)) continue;
+      err_ << args_.url << " does not answer. This is the report of " << url << ".\n";
+      return other;
+    }
+    return node();
+  }
+
   const actions& actions_;
   std::ostream& out_;
   std::ostream& err_;
@@ -949,6 +1022,11 @@ class command_line {
 };
 
 }  // namespace
+
+bool is_command(const std::string& word, const actions& does) {
+  std::ostringstream unused;
+  return command_line(does, unused, unused).has_command(word);
+}
 
 int run(int argc, const char* const* argv, const actions& does, std::ostream& out, std::ostream& err) {
   return command_line(does, out, err).run(argc, argv);

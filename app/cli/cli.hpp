@@ -1,5 +1,5 @@
 // The command line of every program. It reads arguments and settings, speaks to a running node over HTTP, and leaves what needs actors
-// or storage (serve, verify, restore, recover) to callbacks of app/serve/serve.cpp.
+// or storage (serve, launch, verify, restore, recover) to callbacks of app/serve/serve.cpp.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +23,18 @@ struct serve_options {
   std::string system;  ///< empty: all of them, each below its prefix
   config::values settings;
   std::function<config::values()> read_again;  ///< the settings, from the same sources; throws config::config_error
+  config::sources sources{};
+};
+
+struct launch_options {
+  std::string system{};
+  config::values settings{};  ///< as the user gave them; only the nodes can check their combination
+  std::uint32_t nodes = 0;    ///< 0: microservices
+  std::string only{};         ///< the node to start; empty: all
+  bool restarts = true;
+  bool dry_run = false;
+  std::vector<std::string> typed{};          ///< the command line, with the program
+  std::vector<std::string> serve_command{};  ///< starts one process with the same settings
 };
 
 struct verify_options {
@@ -85,7 +97,12 @@ struct actions {
   std::string version;            ///< what `version` prints
   std::vector<program_command> own_commands;
   std::vector<module_command> module_commands{};
+  std::function<int(const launch_options&)> launch{};
+  config::sources presets{};  ///< the program's own settings file and flags, which the command line overrides
 };
+
+/// Whether `run` has a command of this name.
+bool is_command(const std::string& word, const actions& does);
 
 /// Runs one command line (argv[0] is the program) and returns the exit code. Reads CREMA_… variables of the environment.
 /// An exception of an action passes through, except config::config_error, which is printed.

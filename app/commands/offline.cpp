@@ -101,16 +101,47 @@ system_declaration system_of_data(const system_catalog& systems, const std::stri
   return system;
 }
 
-// `wanted`: as in restore_options.
-void split_for_restore(system_declaration& system, std::vector<std::string> wanted, const storage::snapshot& from) try {
+const storage::store& with_latest_declaration(const std::vector<std::unique_ptr<storage::store>>& shards) {
+  std::vector<const storage::store*> all;
+  for (const auto& s : shards) all.push_back(s.get());
+  return *all[storage::shard_with_latest_declaration(all)];
+}
+
+// A new split has all its spare microservices again. Only a node that restores by itself must keep to the added ones of its settings.
+void split_for_restore(system_declaration& system, const cli::restore_options& options, bool is_automatic,
+                       const storage::snapshot& from) try {
+  auto wanted = options.microservices;
   if (wanted.empty()) return storage::split_as_stored(system, from);
   if (wanted == std::vector<std::string>{"none"}) return;
   std::erase(wanted, "each");
-  split_into_microservices(system, wanted);
+  auto cluster = config::settings_of(options.settings).cluster;
+  if (!is_automatic) cluster.added_microservices.clear();
+  split_into_microservices(system, {wanted, cluster.spare_microservices, declared_microservices(system, cluster.added_microservices)});
 } catch (const std::invalid_argument& e) { throw config::config_error(std::string("--microservices: ") + e.what()); }
 
+// In each microservice, if there are any.
+shard_id shards_after_restore(const cli::restore_options& options, const system_declaration& system, const system_declaration& as_stored,
+                              shard_id before, bool is_automatic) {
+  const bool follows_settings = is_automatic || (options.shards == 0 && as_stored.microservices.empty());
+  if (follows_settings && !system.microservices.empty()) return config::shards_of_microservice(options.settings, count_ranges(system));
+  return options.shards == 0 ? shards_per_microservice(as_stored, before) : options.shards;
+}
+
+void print_split_settings(const system_declaration& system, shard_id shards) {
+  const auto split = split_with(microservice_groups(system), untaken_microservices(system));
+  const auto print_list = [](std::string_view name, const std::vector<std::string>& groups) {
+    std::cout << " --set " << name << '=';  // also if it is empty, as the settings file may have another
+    for (const auto& group : groups) std::cout << (&group == &groups.front() ? "" : ",") << group;
+  };
+  std::cout << "All need:";
+  print_list("cluster.microservices", split.groups);
+  print_list("cluster.addedMicroservices", split.added);
+  std::cout << " --set cluster.spareMicroservices=" << split.spare << " --set cluster.shards=" << shards_per_microservice(system, shards)
+            << '\n';
+}
+
 // Gives each microservice a data directory for its first node, which is the only member of its shards. The first one also gets the
-// coordination shard.
+// coordination shard and the spare ones.
 void hand_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system, const config::values& v) {
   const auto count = static_cast<shard_id>(shards.size());
   const auto directory = shards.front().parent_path();
@@ -131,8 +162,7 @@ void hand_to_microservices(const std::vector<std::filesystem::path>& shards, con
     std::cout << "  " << own.string() << '\n';
   }
   storage::sync_path(directory);
-  std::cout << "All need: --set cluster.microservices=" << split_text(system)
-            << " --set cluster.shards=" << shards_per_microservice(system, count) << '\n';
+  print_split_settings(system, count);
 }
 
 // Uses the settings that are stored with the data. Other ones would give other canonical forms.
@@ -254,8 +284,8 @@ int verify_across_shards(const system_catalog& systems, const cli::verify_option
     auto replica = cluster::read_replica(cluster::replica_dependencies_of(directory, to_read(options.settings)));
     shards.push_back(replica ? std::move(replica) : all.open_source(shards.size(), to_read(options.settings)));
   }
-  const auto report =
-      storage::verify_across_shards(storage::data_source(shards), system_of_data(systems, options.system, *shards.back()), on_all_cores());
+  const auto system = system_of_data(systems, options.system, with_latest_declaration(shards));
+  const auto report = storage::verify_across_shards(storage::data_source(shards), system, on_all_cores());
   if (options.json) {
     if (!report.clean()) std::cout << storage::to_json(report);
   } else {
@@ -295,12 +325,13 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
   auto as_stored = system;
-  storage::split_as_stored(as_stored, *from.back()->read());
-  split_for_restore(system, options.microservices, *from.back()->read());
-  (void)storage::catalog_of_source(*from.back()->read(), system);
+  const auto& latest = with_latest_declaration(from);
+  storage::split_as_stored(as_stored, *latest.read());
+  split_for_restore(system, options, run.is_automatic, *latest.read());
+  (void)storage::catalog_of_source(*latest.read(), system);
   add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
   const auto before = static_cast<shard_id>(from.size()),
-             then = total_shards(system, options.shards == 0 ? shards_per_microservice(as_stored, before) : options.shards);
+             then = total_shards(system, shards_after_restore(options, system, as_stored, before, run.is_automatic));
   if (then > shard_mask().size())
     throw config::config_error("--shards: the microservices would have " + std::to_string(then) +
                                " shards together, and 64 is the limit; choose fewer");
@@ -354,7 +385,7 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
     from.push_back(all.open_source(from.size(), to_read(options.settings)));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
-  storage::split_as_stored(system, *from.back()->read());
+  storage::split_as_stored(system, *with_latest_declaration(from).read());
   add_formats_of_source(system, module_list(systems.modules()), options.settings, *from.front());
   const auto report = storage::check_upgrade(storage::data_source(from), system);
   std::cout << storage::to_text(report);

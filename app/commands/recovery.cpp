@@ -26,6 +26,7 @@
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
+#include "storage/tables/stored_schema.hpp"
 
 namespace crema::commands {
 
@@ -176,11 +177,23 @@ class shard_recovery {
     std::cout << "There is no backup at backup.url (" << url << ").\n";
   }
 
-  // Any shard names the system, its split and its number of shards.
+  // Only its own shards may know of an added microservice. They are the last ones that have a declaration.
+  const shard_source* with_latest_split(const shard_source* sample) {
+    if (!backup_ || storage::contexts_new_to_split(*sample->data->read(), system_).empty()) return sample;
+    for (auto s = static_cast<shard_id>(backup_->history()->shards().size()); s-- > 0;) {
+      const auto& stored = backup_->of(s);
+      if (!stored.data || storage::stored_digest(*stored.data->read()) == 0) continue;
+      const storage::store* const both[] = {stored.data.get(), sample->data.get()};
+      return storage::shard_with_latest_declaration(both) == 0 ? &stored : sample;
+    }
+    return sample;
+  }
+
+  // Any shard names the system, its number of shards, and the microservices that it knows of.
   bool read_layout() {
     const shard_source* sample = nullptr;
     for (const auto& [shard, own] : own_)
-      if (own.data) sample = &own;
+      if (own.data && (sample == nullptr || storage::stored_digest(*own.data->read()) != 0)) sample = &own;
     is_new_directory_ = std::ranges::none_of(own_, [](const auto& own) { return own.second.is_used(); });
     if (sample == nullptr && backup_) {
       shard_id first = 0;  // in a split system, the smallest
@@ -189,10 +202,9 @@ class shard_recovery {
       sample = &backup_->of(first);
     }
     if (sample == nullptr) return false;
-    const auto now = sample->data->read();
-    system_ = systems_.find(now->get(storage::table::meta, "system").value_or(""));
-    storage::split_as_stored(system_, *now);
-    count_ = storage::read_shard_position(*now).shards;
+    system_ = systems_.find(std::string(sample->data->read()->get(storage::table::meta, "system").value_or("")));
+    storage::split_as_stored(system_, *with_latest_split(sample)->data->read());
+    count_ = storage::read_shard_position(*sample->data->read()).shards;
     is_cluster_ = is_replica_source(*sample);
     if ((count_ == 1) != (storage::shards_in(directory_) == 0) && !is_new_directory_)
       storage::throw_format_error("the data have " + std::to_string(count_) + " shards, and " + directory_.string() +
@@ -208,7 +220,7 @@ class shard_recovery {
     const auto name = s.directory.parent_path() == work_ ? "the backup" : s.directory.string();
     storage::require_shard_position(*now, {shard, count_}, name);
     if (now->get(storage::table::meta, "system") != system_.name || is_replica_source(s) != is_cluster_ ||
-        (!is_coordination_shard(system_, shard) && storage::has_split_changed(*now, system_)))
+        (storage::stored_digest(*now) != 0 && storage::has_split_changed(*now, system_)))
       storage::throw_format_error(name + " is of another system, cluster or split into microservices than " + directory_.string());
   }
 
@@ -268,6 +280,8 @@ class shard_recovery {
     return known + (system_.microservices.empty() ? "" : ", coordination");
   }
 
+  bool is_shared(shard_id shard) const { return is_shared_shard(system_, {shard, count_}); }
+
   shard_range shards_named(const std::string& name) const {
     for (shard_id s = 0; s < count_; ++s)
       if (name == std::to_string(s) || (name == "coordination" && is_coordination_shard(system_, s))) return {s, 1};
@@ -282,10 +296,13 @@ class shard_recovery {
     for (shard_id s = 0; options_.shards.empty() && s < count_; ++s) {
       const bool is_missing = system_.microservices.empty() && !fs::exists(directory_ / storage::name_of_shard(s));
       const bool is_lost = !is_new_directory_ && (!is_cluster_ || is_missing);
-      if (!is_coordination_shard(system_, s) && (count_ == 1 || own_[s].is_used() || is_lost)) wanted.insert(s);
+      if (!is_shared(s) && (count_ == 1 || own_[s].is_used() || is_lost)) wanted.insert(s);
     }
     for (const auto& name : options_.shards.empty() && wanted.empty() ? own_contexts() : options_.shards)
       for (auto s = shards_named(name).first; s < shards_named(name).end(); ++s) wanted.insert(s);
+    // The spare shards have the same replicas as the coordination shard, and so are lost with it.
+    for (shard_id s = 0; s < count_ && std::ranges::count(options_.shards, "coordination") > 0; ++s)
+      if (is_shared(s) && (own_[s].data || backup_)) wanted.insert(s);
     if (wanted.empty()) throw config::config_error("--shard is needed: name what is lost, among " + choices());
     return wanted;
   }
@@ -387,7 +404,7 @@ class shard_recovery {
     return false;
   }
 
-  // A replica of the coordination shard may have gone back with the rest of the directory, and would then forget its votes.
+  // A replica of a shared shard may have gone back with the rest of the directory, and would then forget its votes.
   void judge_other(shard_id shard) {
     const auto& own = own_[shard];
     if (is_cluster_ && !own.is_used()) return;
@@ -396,12 +413,12 @@ class shard_recovery {
       return 2 * std::ranges::count_if(voters, [](const auto& node) { return accepts_connections(node.second.address); }) >
              std::ssize(voters);
     };
-    if (can_open(own) && !(is_coordination_shard(system_, shard) && can_be_spared())) {
+    if (can_open(own) && !(is_shared(shard) && can_be_spared())) {
       is_log_needed_ = is_log_needed_ || !storage::read_state_position(*own.data->read()).value().closed;
       return;
     }
     const auto name = describe_shard(system_, {shard, count_});
-    if (is_cluster_ && !own.data && !is_coordination_shard(system_, shard))
+    if (is_cluster_ && !own.data && !is_shared(shard))
       throw config::config_error(name + " cannot be read either. If other nodes have it, move " + own.directory.string() +
                                  " away; otherwise add --shard " + std::to_string(shard));
     if (!is_cluster_ || (own.data && !can_be_spared()))

@@ -118,8 +118,8 @@ void require_shard_count(const std::filesystem::path& directory, const config::n
     throw config::config_error(
         directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") +
         ", and these microservices have " + std::to_string(s.cluster.shards) +
-        with_program_name(" together. Set cluster.shards, cluster.contexts and cluster.microservices back; only 'crema restore' "
-                          "changes them. A new context must join an existing microservice"));
+        with_program_name(" together. List a new context in cluster.addedMicroservices. Otherwise set cluster.shards, cluster.contexts, "
+                          "cluster.microservices and cluster.spareMicroservices back; only 'crema restore' changes them"));
   if (stored != 0)
     throw config::config_error(directory.string() + " has data in " + std::to_string(stored) + (stored == 1 ? " shard" : " shards") +
                                ", and cluster.shards is " + std::to_string(s.cluster.shards) +
@@ -234,18 +234,16 @@ system_declaration with_permissions(const config::values& v, system_declaration 
 }
 
 system_declaration with_microservices(const config::values& v, system_declaration system) try {
-  if (!v.get_list("cluster.contexts").empty()) split_into_microservices(system, v.get_list("cluster.microservices"));
+  const auto s = config::settings_of(v).cluster;
+  if (!s.contexts.empty())
+    split_into_microservices(system, {s.microservices, s.spare_microservices, declared_microservices(system, s.added_microservices)});
   return system;
 } catch (const std::invalid_argument& e) { throw config::config_error(std::string("cluster.microservices: ") + e.what()); }
 
 // Finds the node's own microservice, and counts the shards of all.
-void place_microservice(cluster::node_settings& s, const system_declaration& system) {
+void place_microservice(cluster::node_settings& s, const config::values& v, const system_declaration& system) {
   if (system.microservices.empty()) return;
-  if (const auto most = (shard_mask().size() - 1) / system.microservices.size(); s.shards > most)
-    throw config::config_error("cluster.shards is " + std::to_string(s.shards) + ", but each of " +
-                               std::to_string(system.microservices.size()) + " microservices can have " + std::to_string(most) +
-                               " at most");
-  s.shards = total_shards(system, s.shards);
+  s.shards = total_shards(system, config::shards_of_microservice(v, count_ranges(system)));
   if (s.contexts == std::vector<std::string>{"none"}) return;
   try {
     s.microservice = system.contexts[system.microservices[microservice_with(system, s.contexts)].front()].stored_name;
@@ -275,7 +273,7 @@ storage::sync_runner measured_syncs(const shared_dependencies& shared) {
 config::node_settings configure(const config::values& v, const system_declaration& system, const std::string& section,
                                 const shared_dependencies& shared, system_adapters& adapters) {
   auto settings = config::settings_of(v, system, section);
-  place_microservice(settings.cluster, system);
+  place_microservice(settings.cluster, v, system);
   shared.modules.bind_settings(config::binder(v), settings, {&system, 1});
   for (const auto& m : shared.modules) m->add_adapters(system, settings.runtime, adapters, shared.client);
   config::check_services(system, settings.runtime.system, section);
@@ -311,6 +309,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   if (p.runtime.faults_enabled) p.wrap_store = with_disk_faults;
   if (is_standalone) return std::make_unique<cluster::standalone_node>(p);
   p.declaration = storage::declaration_digest(s.system);
+  p.restart_time_limit = std::chrono::milliseconds(s.settings.http.request_time_limit_ms);
   auto member = cluster::make_member(p);
   cluster::remember_shared_settings(p.directory, p.cluster.peer_connections);
   return member;

@@ -75,7 +75,8 @@ void deployment::configure_peer(node& n) {
   n.arguments.insert(n.arguments.end(),
                      {"--node=" + n.name, "--cluster-listen=" + n.peer_address, "--set=cluster.authorityFile=certs/authority.pem",
                       "--set=cluster.certificateFile=certs/" + n.name + ".pem", "--set=cluster.keyFile=certs/" + n.name + "-key.pem"});
-  for (const auto& peer : nodes_) n.arguments.push_back("--join=" + peer.peer_address);
+  for (const auto& peer : nodes_)
+    if (!peer.is_added) n.arguments.push_back("--join=" + peer.peer_address);
   if (await_exit(workspace_.spawn({"certs", "certs", n.name}, "certs.log"), "certs") != 0) fail("certs", "failed");
 }
 
@@ -92,9 +93,16 @@ void deployment::launch_all() {
 
 void deployment::add_node(const std::string& name, const std::string& context) {
   auto& n = define_node(name);
+  n.is_added = true;
   n.arguments.push_back("--contexts=" + context);
   configure_peer(n);
   start_again(n);
+}
+
+void deployment::remove_node(const std::string& name) {
+  auto& n = node_named(name);
+  ::kill(n.pid, SIGTERM);
+  if (await_exit(std::exchange(n.pid, 0), n.name) != 0) fail(n.name, "did not shut down cleanly");
 }
 
 deployment::node& deployment::node_named(const std::string& name) {
@@ -170,8 +178,8 @@ int deployment::await_exit(pid_t child, const std::string& name) {
   return status.value();
 }
 
-void deployment::restart(std::size_t index, int signal) {
-  auto& n = nodes_.at(index);
+void deployment::restart(const std::string& name, int signal) {
+  auto& n = node_named(name);
   ::kill(n.pid, signal);
   if (await_exit(std::exchange(n.pid, 0), n.name) != 0 && signal != SIGKILL) fail(n.name, "did not shut down cleanly");
   start_again(n);

@@ -40,15 +40,18 @@ class deployment {
   bool eventually(const std::function<bool()>& condition);
   void wait_until(steady_clock::time_point end);
   /// Sends the signal, waits for the exit, starts the node again, and waits until it is ready.
-  void restart(std::size_t index, int signal);
+  void restart(std::size_t index, int signal) { restart(nodes_.at(index).name, signal); }
+  void restart(const std::string& name, int signal);
   /// The same for a node that is about to end by itself.
   void restart_after_crash(std::size_t index);
   /// Sends SIGKILL, and waits for the exit.
   void kill(const std::string& name);
   /// Starts a node that was killed, and waits until it is ready.
   void start(const std::string& name);
-  /// Starts another node of the context's microservice, and waits until it is ready.
+  /// Starts another node of the context's microservice, which cluster.join does not list, and waits until it is ready.
   void add_node(const std::string& name, const std::string& context);
+  /// Sends SIGTERM to such a node, and waits for the exit.
+  void remove_node(const std::string& name);
   /// Stops a node, deletes its data directory, starts it again, and waits until it is ready.
   void replace(std::size_t index);
   /// Kills all nodes, and deletes their data directories.
@@ -70,6 +73,7 @@ class deployment {
   struct node {
     std::string name, address, peer_address;
     std::vector<std::string> arguments;
+    bool is_added = false;
     pid_t pid = 0;  ///< 0: not expected to run
     std::atomic<bool> is_ready = false;
   };

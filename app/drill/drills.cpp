@@ -171,58 +171,75 @@ tally measure_overload(deployment& nodes, workload& load, const definition::over
                   [&] { run_phase(nodes, time, [&] { return load.so_far().requests() >= sample_requests_min; }); });
 }
 
-tally overload_one_shard(const definition& system, const definition::overload& overload, milliseconds time, report& out) {
-  deployment nodes(system, {{system.partner, overload.settings}});
-  workload load(nodes, system, workload::kind::partner_calls);
-  const auto counted = measure_overload(nodes, load, overload, time);
-  out.add_row("1 shard, 1 node", counted);
-  // A gain over a node that wastes its slots would prove nothing.
-  out.check(!has_opened(nodes, system.partner), "The circuit of the single shard stays closed");
-  check_capacity(system.partner, overload, counted, out);
-  load.verify(out);
-  return counted;
+std::string name_of_added(const std::string& microservice, std::size_t number) { return microservice + "-" + std::to_string(number); }
+
+void scale_out(deployment& nodes, const std::string& microservice, report& out) {
+  for (std::size_t i = 2; i <= cluster_size; ++i) {
+    print_line("Adding the node " + name_of_added(microservice, i) + " to the microservice " + microservice);
+    nodes.add_node(name_of_added(microservice, i), microservice);
+  }
+  out.check(nodes.eventually([&] { return is_spread_over_nodes(nodes, microservice); }),
+            "Each of the " + std::to_string(cluster_size) + " nodes of " + microservice + " leads one of its shards");
 }
 
 // Figures for scaling out are known only of the cafeteria's original, so all systems use its limits and its load.
-// Shards and nodes are added in separate steps, so that the table shows which of them causes the gain.
-void scale(const definition& system, milliseconds time, report& out) {
+void scale_under_overload(const definition& system, milliseconds time, report& out) {
   const auto overload = definition("cafeteria").breaker;
   const auto& partner = system.partner;
   const auto count = std::to_string(cluster_size);
   describe_overload(partner, overload);
-  const auto one_shard = overload_one_shard(system, overload, time / 3, out);
-
-  print_line("A new deployment follows, with " + count + " shards in each microservice");
-  deployment nodes(system, {{partner, overload.settings}, {"cluster", {{"shards", cluster_size}}}});
+  deployment nodes(system, {{partner, overload.settings}});
   workload load(nodes, system, workload::kind::partner_calls);
-  const auto one_node = measure_overload(nodes, load, overload, time / 3);
-  out.add_row(count + " shards, 1 node", one_node);
-  const auto joining = load.run(overload.customers.back(), overload.pause_max, [&] {
-    for (std::size_t i = 2; i <= cluster_size; ++i) {
-      const auto name = partner + "-" + std::to_string(i);
-      print_line("Adding the node " + name + " to the microservice " + partner);
-      nodes.add_node(name, partner);
-    }
-    out.check(nodes.eventually([&] { return is_spread_over_nodes(nodes, partner); }),
-              "Each of the " + count + " nodes of " + partner + " leads one of its shards");
-  });
-  out.add_row("while nodes join", joining);
+  const auto one_node = measure_overload(nodes, load, overload, time / 2);
+  out.add_row("1 node", one_node);
+  // A gain over a node that wastes its slots would prove nothing.
+  out.check(!has_opened(nodes, partner), "The circuit of the single node stays closed");
+  check_capacity(partner, overload, one_node, out);
+  out.add_row("while nodes join", load.run(overload.customers.back(), overload.pause_max, [&] { scale_out(nodes, partner, out); }));
   const auto cpu_before = nodes.cpu_time();
-  const auto scaled = measure_overload(nodes, load, overload, time / 3);
+  const auto scaled = measure_overload(nodes, load, overload, time / 2);
   const auto cores = decimal((nodes.cpu_time() - cpu_before) / scaled.duration, 2);
-  out.add_row(count + " shards, " + count + " nodes", scaled);
+  out.add_row(count + " nodes", scaled);
   out.check(is_called_in_every_shard(nodes, partner), "Every shard of " + partner + " executes calls");
-  out.check(scaled.accepted_percent() > one_shard.accepted_percent(), count + " shards accept a larger share than the single shard");
+  out.check(scaled.accepted_percent() > one_node.accepted_percent(), count + " nodes accept a larger share than the single node");
   load.verify(out);
   out.add_note("The rows count the nodes of " + partner + ". Each other microservice has one node throughout.");
-  out.add_note("The limit here is the bulkhead of " + partner + ". Each shard has its own, so shards raise this limit, and nodes do not.");
-  out.add_note(count + " shards have more capacity than these customers need, so the gain is less than the number of shards.");
-  out.add_note("Nodes add replicas and processors. This drill does not measure CPU scaling:");
-  out.add_note("in the last row, all processes together used " + cores + " of the " + std::to_string(process::available_cores()) +
-               " cores that they share.");
+  out.add_note("The limit here is the bulkhead of " + partner + ", of which each node has its own.");
+  out.add_note(count + " nodes have more capacity than these customers need, so the gain is less than the number of nodes.");
+  out.add_note("This drill does not measure CPU scaling: with " + count + " nodes, all processes together used " + cores + " of the " +
+               std::to_string(process::available_cores()) + " cores that they share.");
 }
 
-void rolling(const definition& system, milliseconds time, report& out) {
+void grow_and_shrink(const definition& system, milliseconds time, report& out) {
+  constexpr int remove_after_ms = 1000 * seconds_max;  // so that only their own stop removes the added nodes
+  const auto& partner = system.partner;
+  print_line("A new deployment follows, in which " + partner + " is not slow");
+  deployment nodes(system, {{"cluster", {{"removeAfterMs", remove_after_ms}}}});
+  workload load(nodes, system, workload::kind::partner_calls);
+  const auto counted = load.run(steady_customers, steady_pause_max, [&] {
+    keep_accepting(nodes, load, time / 4);
+    scale_out(nodes, partner, out);
+    for (auto i = cluster_size; i > 1; --i) {
+      keep_accepting(nodes, load, time / 4);
+      print_line("Stopping the node " + name_of_added(partner, i) + " with SIGTERM");
+      nodes.remove_node(name_of_added(partner, i));
+    }
+    const auto has_one_node = [&] {
+      return microservice_status(nodes.request("GET", "/actuator/cluster"), partner).at("nodes").size() == 1;
+    };
+    out.check(nodes.eventually(has_one_node) && keep_accepting(nodes, load, time / 4), partner + " goes on with its first node");
+  });
+  out.add_row("to " + std::to_string(cluster_size) + " nodes and back", counted);
+  out.check(counted.all_accepted(), "All requests are accepted");
+  load.verify(out);
+}
+
+void scale(const definition& system, milliseconds time, report& out) {
+  scale_under_overload(system, time * 3 / 4, out);
+  grow_and_shrink(system, time / 4, out);
+}
+
+void restart_cluster(const definition& system, milliseconds time, report& out) {
   deployment nodes(system.system, cluster_size);
   workload load(nodes, system, workload::kind::orders);
   const auto phase = time / static_cast<int>(cluster_size + 1);
@@ -238,6 +255,28 @@ void rolling(const definition& system, milliseconds time, report& out) {
   out.check(counted.all_accepted(), "All requests are accepted");
   load.verify(out);
   out.add_note("Requests went to the nodes whose readiness probe was UP. The customers' pauses limit the rate.");
+}
+
+void redeploy_microservices(const definition& system, milliseconds time, report& out) {
+  deployment nodes(system);
+  workload load(nodes, system, workload::kind::orders);
+  const auto phase = time / static_cast<int>(system.contexts.size() + 1);
+  const auto counted = load.run(steady_customers, steady_pause_max, [&] {
+    keep_accepting(nodes, load, phase);
+    for (const auto& name : system.contexts) {
+      print_line("Restarting the only node of " + name + " with SIGTERM");
+      nodes.restart(name, SIGTERM);
+      keep_accepting(nodes, load, phase);
+    }
+  });
+  out.add_row(std::to_string(system.contexts.size()) + " services restarted", counted);
+  out.check(counted.all_accepted(), "All requests are accepted, because they wait for a microservice that restarts");
+  load.verify(out);
+}
+
+void rolling(const definition& system, milliseconds time, report& out) {
+  restart_cluster(system, time / 2, out);
+  redeploy_microservices(system, time / 2, out);
 }
 
 json context_status(const deployment& nodes, const std::string& context) {
@@ -540,8 +579,9 @@ void lose_all_disks(const definition& system, milliseconds time, report& out) {
 }
 
 void recover_microservice(deployment& nodes, workload& load, const std::string& name, bool is_needed, milliseconds phase, report& out) {
-  const auto is_backed_up = [&] {
-    return std::ranges::all_of(nodes.health_of_each("backup"), [](const json& backup) { return backup.value("status", "") == "UP"; });
+  const auto is_backed_up = [&] {  // a node has an age only once all its shards have a base backup
+    return std::ranges::all_of(nodes.health_of_each("backup"),
+                               [](const json& backup) { return backup.value("status", "") == "UP" && backup.contains("ageMs"); });
   };
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
     out.check(nodes.eventually(is_backed_up) && keep_accepting(nodes, load, phase), "Orders are accepted, and " + name + " is backed up");
@@ -605,8 +645,8 @@ int run_drill(const std::string& name, const std::string& system_name, const std
 
 constexpr const char* help_footer = R"(Drills:
   breaker     Overload a slow context, then make it fail. Its bulkhead rejects the excess, and its circuit opens.
-  scale       Overload a slow microservice with one shard, then with three. Then add two nodes to it alone.
-  rolling     Restart the three nodes of a cluster under load, one at a time.
+  scale       Overload a slow microservice, and add two nodes to it alone. Then grow and shrink it without a failed request.
+  rolling     Restart the three nodes of a cluster under load, one at a time. Then do the same with each microservice.
   down        Kill the process of a microservice that is called synchronously, then of one that works asynchronously.
   zombie      Make the liveness probe fail, then kill and restart the node.
   supervisor  Crash actors under load, and watch their supervisors. Then let a rule loop, block, and crash the process.

@@ -8,11 +8,13 @@
 #include <functional>
 #include <iostream>
 
+#include <crema/node.hpp>
 #include "app/cli/cli.hpp"
 #include "app/cli/terminal.hpp"
 #include "app/commands/offline.hpp"
 #include "app/commands/recovery.hpp"
 #include "app/commands/system_catalog.hpp"
+#include "app/launch/launcher.hpp"
 #include "app/serve/running_node.hpp"
 #include "core/base/process/crash_report.hpp"
 #include "core/base/process/process.hpp"
@@ -149,12 +151,11 @@ cli::actions actions_of(const program& p, const commands::system_catalog& catalo
           process::inherited_address(),
           name_and_version(p),
           with_umask(p.commands, callers_umask),
-          commands_of(module_list(catalog.modules()))};
+          commands_of(module_list(catalog.modules())),
+          [&catalog](const cli::launch_options& o) { return launch::run(catalog.find(o.system), o); }};
 }
 
-}  // namespace
-
-int serve(int argc, const char* const* argv, const program& p) {
+int run_program(int argc, const char* const* argv, const program& p, const config::sources& presets) {
   const auto callers_umask = umask(S_IRWXG | S_IRWXO);  // data, logs, backups and notifications are customers' data: their owner's alone
   process::open_standard_streams();
   process::report_crashes();
@@ -163,11 +164,40 @@ int serve(int argc, const char* const* argv, const program& p) {
     if (p.name.empty()) throw std::invalid_argument("program.name is empty; give crema::serve the name of the executable");
     set_program_name(p.name);
     const commands::system_catalog catalog(p.systems, detail::linked_modules());
-    return cli::run(argc, argv, actions_of(p, catalog, callers_umask), std::cout, std::cerr);
+    auto does = actions_of(p, catalog, callers_umask);
+    does.presets = presets;
+    return cli::run(argc, argv, does, std::cout, std::cerr);
   } catch (const std::exception& e) {
     std::cerr << program_name() << ": " << e.what() << '\n';
     return cli::failed;
   }
+}
+
+}  // namespace
+
+int serve(int argc, const char* const* argv, const program& p) { return run_program(argc, argv, p, {}); }
+
+std::optional<int> run_command(int argc, const char* const* argv, const std::string& name, declare_system declare, node_config& given) {
+  set_program_name(name);
+  if (argc < 2) return std::nullopt;
+  const program p{.name = name, .systems = {declare}};
+  const commands::system_catalog catalog(p.systems, detail::linked_modules());
+  auto does = actions_of(p, catalog, 0);
+  does.presets.file = given.settings_file;
+  for (const auto& [setting, text] : given.settings) does.presets.flags.push_back({setting, text, "node_config"});
+  if (!cli::is_command(argv[1], does)) return std::nullopt;
+  if (std::string_view(argv[1]) != "serve") return run_program(argc, argv, p, does.presets);
+
+  bool serves = false;
+  does.serve = [&](const cli::serve_options& o) {
+    given.settings_file = o.sources.file.string();
+    for (const auto& flag : o.sources.flags) given.settings[flag.name] = flag.value;
+    given.settings["http.listen"] = o.settings.get_text("http.listen");
+    serves = true;
+    return cli::ok;
+  };
+  const int exit_code = cli::run(argc, argv, does, std::cout, std::cerr);
+  return serves ? std::nullopt : std::optional(exit_code);
 }
 
 }  // namespace crema

@@ -173,8 +173,8 @@ void command_forwarder::serve(const std::string& node, forwarded_command command
   if (!here) return send_(node, encode(forwarded_response{id.number, term, true}));
   if (seen.answer) return send_(node, std::move(*seen.answer));
   if (!command.unreadable.empty()) {
-    const auto why = rejection::stopped("The leader runs another version, which cannot handle this request: " + command.unreadable +
-                                        ". Nothing was done; send it again when all nodes are upgraded.");
+    const auto why = rejection::outcome_unknown("The leader runs another version, which cannot handle this request: " + command.unreadable +
+                                                ". Send it again when all nodes are upgraded. Its key was not looked up");
     return send_(node, encode(forwarded_response{id.number, term, false, {why, {}, false}}));
   }
   if (!seen.is_new) return;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/stored_queries.hpp"
+#include "cluster/host/linearizable_reads.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/queries/row_order.hpp"
@@ -336,7 +337,7 @@ class shard_calls {
   std::function<result<std::string>()> start(std::string asked) {
     const awaited_value<result<std::string>> answer;
     call(std::move(asked), answer.handler());
-    const auto wait_max = 2 * parts_.time_limit;  // a node that fails ticks no more
+    const auto wait_max = 2 * parts_.time_limit + parts_.restart_time_limit;  // a node that fails ticks no more
     return [this, answer, wait_max] { return answer.wait(*parts_.env, wait_max).value_or(no_replica_answers()); };
   }
 
@@ -365,8 +366,12 @@ class shard_calls {
     const auto to = whom_to_ask();
     const auto now_ms = parts_.time.steady_ms();
     const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
-    const bool is_down = parts_.is_down();
+    const bool is_down = parts_.is_down(), is_restarting = parts_.is_restarting();
     std::unique_lock lock(mutex_);
+    for (const auto number : waiting_.numbers_if([&](const waiting&) { return is_restarting; })) {
+      auto& deadline_ms = waiting_.find(number)->deadline_ms;
+      deadline_ms = std::max(deadline_ms, now_ms + answer_after_restart_within.count());
+    }
     const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || is_down || now_ms >= w.deadline_ms; });
     held_.clear();      // they were never sent, so they count as lost
     last_for_row_ = 0;  // a lost question must not hold up later ones

@@ -51,6 +51,8 @@ class shard_reader final : public storage::store {
     std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
     std::chrono::milliseconds time_limit{0};                                 ///< of each question
     std::function<bool()> is_down = [] { return false; };                    ///< as of other_nodes: questions fail with the next tick
+    std::function<bool()> is_restarting = [] { return false; };              ///< meanwhile, no question expires
+    std::chrono::milliseconds restart_time_limit{0};                         ///< how long that may last
   };
 
   explicit shard_reader(parts p);

@@ -156,7 +156,8 @@ void shard_router::ask(command_request request, response_handler on_answer) {
                           [&] { return context.shard_for(0, request.command, count()); });
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "the shard of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
-    return on_answer({rejection::failed("The '" + context.name + "' failed to handle the request."), {}, false});
+    const auto why = "The '" + context.name + "' failed to handle the request.";
+    return on_answer({progress_before(request) == completion::unknown ? rejection::internal(why) : rejection::failed(why), {}, false});
   }
   const auto own = context.microservice.shards(count());
   const auto by_key = [&](const idempotency_key& k) {

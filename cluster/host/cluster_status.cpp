@@ -212,6 +212,8 @@ condition lack_of_leader(const cluster_view& v, const system_declaration& system
   if (!own.empty() && (is_down || std::ranges::any_of(v.nodes, is_missing)))
     return {condition_type::microservice_down, microservice_named(system, own)};
   if (!own.empty()) return {condition_type::no_leader, microservice_named(system, own)};
+  if (v.placement.is_spare)
+    return {condition_type::no_leader, "a spare microservice", "Backups and erasures wait.", {{condition_type::microservice_down}}};
   if (v.placement.one_per_microservice)
     return {condition_type::no_leader, name_of_shard(v), "Consumer groups and erasures wait.", {{condition_type::microservice_down}}};
   return {condition_type::no_leader, "the cluster", v.shard ? "Requests for " + name_of_shard(v) + " fail." : "Requests fail."};

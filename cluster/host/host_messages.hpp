@@ -33,7 +33,8 @@ enum host_channel : std::uint32_t {
   probe_reply_channel,
   fitness_channel,
   repair_channel,
-  watermark_channel
+  watermark_channel,
+  stop_channel
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {
@@ -45,12 +46,13 @@ struct node_row {
   replica_id replica = 0;
   std::string address;            ///< for peer connections
   std::string microservice = {};  ///< the stored name of the one that it runs; empty: none, or the system is not split
+  bool claims_shard = false;      ///< the shard is a spare one, and that microservice was added to take it
   friend bool operator==(const node_row&, const node_row&) = default;
 };
 using node_rows = std::map<std::string, node_row>;  // by the node's name
 void layout(auto& io, is<node_row> auto& row) {
   io.fixed64(row.replica);
-  io(row.address, row.microservice);
+  io(row.address, row.microservice, row.claims_shard);
 }
 
 /// Broadcast by a node that wants to join or has a new address, and sent regularly by one without a replica. The leader acts on it.
@@ -60,8 +62,9 @@ struct announcement {
   std::uint64_t applied = 0;  ///< its applied index
   bool has_metadata = false;  ///< it needs no replica, and gets the leader's periodic shard metadata
   bool is_watching = false;   ///< it has readers who wait for events, so it wants the metadata after each commit
+  bool is_leaving = false;    ///< it stops, and asks to be removed
 };
-void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied, a.has_metadata, a.is_watching); }
+void layout(auto& io, is<announcement> auto& a) { io(a.name, a.row, a.applied, a.has_metadata, a.is_watching, a.is_leaving); }
 
 /// The bootstrap status of a node that has no cluster yet.
 struct bootstrap_status {
@@ -177,6 +180,13 @@ void layout(auto& io, is<probe_reply> auto& a) {
   io.fixed64(a.from);
   io(a.term, a.probe, a.accepts);
 }
+
+/// From a leader that stops on purpose and has no successor, to the nodes without a replica. They send it back as their receipt.
+struct stop_notice {
+  std::uint64_t term = 0;
+  bool is_receipt = false;
+};
+void layout(auto& io, is<stop_notice> auto& n) { io(n.term, n.is_receipt); }
 
 /// Any message, on its way through a third node.
 struct relayed_message {

@@ -11,12 +11,17 @@
 
 namespace crema::cluster {
 
+/// Stands for the declaration in a shard that any version of the system can lead.
+inline constexpr std::uint64_t any_declaration = 1;
+
 /// A node's settings for one shard.
 struct host_settings {
-  std::string cluster, node;                  ///< their names
-  std::string listen;                         ///< the address for peer connections
-  std::vector<std::string> join;              ///< addresses of the cluster's nodes; needed for bootstrap
-  std::chrono::milliseconds remove_after{0};  ///< remove a node that is silent this long; 0: never
+  std::string cluster, node;                        ///< their names
+  std::string listen;                               ///< the address for peer connections
+  std::vector<std::string> join;                    ///< addresses of the cluster's nodes; needed for bootstrap
+  std::chrono::milliseconds remove_after{0};        ///< remove a node that is silent this long; 0: never
+  std::chrono::milliseconds restart_time_limit{0};  ///< as in member_dependencies
+  bool leaves_on_stop = false;                      ///< unless `join` lists this node
   replica_placement placement;
   std::string microservice;        ///< as in node_row
   std::string shard_name;          ///< as describe_shard() gives it; empty: by its number

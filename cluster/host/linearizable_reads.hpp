@@ -24,6 +24,9 @@ namespace crema::cluster {
 /// Gets nullopt if the read may proceed, else why the state may be stale. Must not block or throw: it may run on the transport thread.
 using read_handler = std::function<void(std::optional<rejection>)>;
 
+/// What a read has left at least, when the restart of its shard's leader ends or is no longer awaited.
+inline constexpr std::chrono::milliseconds answer_after_restart_within{1000};
+
 class linearizable_reads {
  public:
   using time = std::chrono::steady_clock::time_point;
@@ -57,6 +60,11 @@ class linearizable_reads {
   }
   void answer(std::uint64_t number, std::uint64_t index) {
     if (number == number_ && !asked_.empty()) known_.push_back({index, std::exchange(asked_, {})});
+  }
+  /// Call it for as long as a leader is expected back. No read expires until that leader has had a moment to answer.
+  void postpone_expiry(time now) {
+    for (auto* const some : {&new_, &asked_})
+      for (auto& r : *some) r.since = std::max(r.since, now - wait_max + answer_after_restart_within);
   }
   bool waiting() const noexcept { return !new_.empty() || !asked_.empty() || !known_.empty(); }
 
@@ -109,6 +117,10 @@ class shared_reads {
   void answer(std::uint64_t number, std::uint64_t index) {
     const std::lock_guard lock(mutex_);
     reads_.answer(number, index);
+  }
+  void postpone_expiry(linearizable_reads::time now) {
+    const std::lock_guard lock(mutex_);
+    reads_.postpone_expiry(now);
   }
   /// `ask`: as in linearizable_reads; called under the lock. `applied`: the applied index, or nullopt if unchanged.
   void advance(auto ask, linearizable_reads::time now, std::optional<std::uint64_t> applied = {}) {

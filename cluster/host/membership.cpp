@@ -91,11 +91,23 @@ std::string put_first_voters(std::optional<std::uint64_t> count) {
   return count ? change_named(first_voters_key, {}, encode(*count)) : change_named(first_voters_key, {}, std::nullopt);
 }
 
+std::string claimant_among(const node_rows& nodes) {
+  const auto found = std::ranges::find_if(nodes, [](const auto& n) { return n.second.claims_shard; });
+  return found == nodes.end() ? std::string() : found->second.microservice;
+}
+
+replica_placement replica_placement::as_claimed(const node_rows& nodes) const {
+  auto claimant = is_spare && microservice.empty() ? claimant_among(nodes) : std::string();
+  return claimant.empty() ? *this : replica_placement{shard, replicas, std::move(claimant), false, true};
+}
+
 std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained) const {
+  if (is_spare && microservice.empty() && !claimant_among(nodes).empty()) return as_claimed(nodes).among(nodes, drained);
   std::vector<std::string> ring, spare;
   for (const auto& [name, row] : nodes)
     if (admits(row)) (drained.contains(name) ? spare : ring).push_back(name);
-  if (!ring.empty()) std::rotate(ring.begin(), ring.begin() + static_cast<std::ptrdiff_t>(shard % ring.size()), ring.end());
+  if (!ring.empty() && !one_per_microservice)
+    std::rotate(ring.begin(), ring.begin() + static_cast<std::ptrdiff_t>(shard % ring.size()), ring.end());
   ring.insert(ring.end(), spare.begin(), spare.end());
   if (std::set<std::string> represented; one_per_microservice) {
     std::vector<std::string> first_of_each;
@@ -145,7 +157,9 @@ std::vector<std::string> bootstrap::founders(time now, const replica_placement& 
 bool bootstrap::is_bootstrap_node(time now, const replica_placement& placement, const node_row& own_row) const {
   const auto own = word(now);
   const auto agrees = [&](const std::string& node) { return node == node_ || words_.at(node).word == own; };
-  const auto is_admitted = [&](const std::string& node) { return placement.admits(node == node_ ? own_row : words_.at(node).row); };
+  node_rows rows;
+  for (const auto& node : own.knows) rows.emplace(node, node == node_ ? own_row : words_.at(node).row);
+  const auto is_admitted = [&, claimed = placement.as_claimed(rows)](const std::string& node) { return claimed.admits(rows.at(node)); };
   const auto first = std::ranges::find_if(own.knows, is_admitted);
   return own.complete && first != own.knows.end() && *first == node_ && std::ranges::all_of(own.knows, agrees);
 }
@@ -157,6 +171,8 @@ bool membership::is_running(replica_id id, time now) const {
 
 bool membership::consider(replica& leader, const announcement& a, time now) {
   const auto nodes = read_nodes(leader);
+  if (const auto claimant = a.row.claims_shard ? claimant_among(nodes) : std::string(); !claimant.empty() && claimant != a.row.microservice)
+    return true;  // the metadata tell that node of its mistake
   const auto known = nodes.find(a.name);
   const auto old = known == nodes.end() ? 0 : known->second.replica;
   const bool has_moved = old != 0 && !is_member(leader.who(), old) && known->second.address == a.row.address;
@@ -196,6 +212,8 @@ void membership::retire_replica(replica& here, time now) const {
     if (are_enough || is_lost) spare.push_back(id);
   }
   std::erase_if(spare, [&](replica_id id) { return id == here.id() || has(wanted, id); });
+  // Those that do not run go first, or they could become half of the voters.
+  std::ranges::stable_partition(spare, [&](replica_id id) { return !is_running(id, now); });
   if (!spare.empty()) (void)here.agreement().change_members(without(who.voters, spare[0]), without(who.learners, spare[0]));
 }
 
@@ -236,6 +254,22 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
     return done(rejection::overloaded("A membership change is already in progress; try again."));
   // Proposed after the membership change, so its commit implies that of the change.
   leader.propose(erase_node(name) + revoke_choice_of(leader, name), answered_by(done));
+}
+
+void membership::let_leave(replica& leader, const announcement& a, const std::vector<std::string>& reachable) {
+  const auto nodes = read_nodes(leader);
+  const auto& who = leader.who();
+  const auto id = a.row.replica;
+  if (id == leader.id()) return;
+  if (!is_member(who, id)) {
+    if (const auto row = nodes.find(a.name); row != nodes.end() && row->second.replica == id)
+      leader.propose(erase_node(a.name) + revoke_choice_of(leader, a.name), [](proposal_result) {});
+    return;
+  }
+  const auto voters = without(who.voters, id);
+  const auto votes = [&](const std::string& name) { return nodes.contains(name) && has(voters, nodes.at(name).replica); };
+  if (2 * (1 + std::ranges::count_if(reachable, votes)) > std::ssize(voters))
+    (void)leader.agreement().change_members(voters, without(who.learners, id));
 }
 
 void membership::remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,

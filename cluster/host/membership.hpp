@@ -37,13 +37,19 @@ std::string put_chosen_leader(const std::string& name);
 std::optional<std::uint64_t> read_first_voters(const storage::snapshot& state);
 std::string put_first_voters(std::optional<std::uint64_t> count);
 
+/// The added microservice that has claimed a spare shard; empty: none.
+std::string claimant_among(const node_rows& nodes);
+
 /// Assigns a shard's replicas and leader to nodes. Deterministic: the same nodes always give the same placement.
 struct replica_placement {
   shard_id shard = 0;
   std::uint32_t replicas = 0;         ///< 0: each node has one
   std::string microservice = {};      ///< set: only nodes that run it have one
   bool one_per_microservice = false;  ///< so that the loss of any microservice costs one vote. The gateways count as one
+  bool is_spare = false;              ///< from the first start. `microservice` is then the added one, if this node knows of it
 
+  /// The placement once a node of an added microservice has claimed a spare shard. So nodes that were set up before need no restart.
+  replica_placement as_claimed(const node_rows& nodes) const;
   bool admits(const node_row& node) const noexcept { return microservice.empty() || node.microservice == microservice; }
   /// Returns the preferred leader first. Nodes form a ring, sorted by name, and each shard starts one node further. A drained node gets a
   /// replica only if there are too few others.
@@ -110,6 +116,9 @@ class membership {
   /// False: as far as this leader knows, the replica was a member, and is none any more.
   [[nodiscard]] bool consider(replica& leader, const announcement& a, time now);
   void remove(replica& leader, const std::string& name, time now, const answer& done) const;
+  /// Takes the next step for a node that asks to be removed: its replica goes first, and then its row. It stays a voter if the `reachable`
+  /// nodes would be no majority without it.
+  static void let_leave(replica& leader, const announcement& a, const std::vector<std::string>& reachable);
   /// Removes a node that has been silent for `after`, unless its address is in `keep`. Call periodically on every replica:
   /// followers measure silence by the recent `reports`, so that a new leader does not start over.
   void remove_silent(replica& here, const std::map<std::string, node_report>& reports, const std::vector<std::string>& keep,

@@ -151,6 +151,7 @@ void shard_host::publish(const shard_status& status) {
   status_.update(status);
   if (may_have_other_history) ++history_revision_;
   const bool was_down = is_down_.exchange(status.is_down);
+  is_restarting_ = status.is_restarting;
   lock.unlock();
   if (has_advanced || was_down != status.is_down) readers_.subscribers.wake();
   if (has_advanced) passive_listeners_.wake();

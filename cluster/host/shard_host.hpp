@@ -82,6 +82,8 @@ class shard_host final : public storage::commit_order, public facade_host {
   bool leads() const;
   /// The shard has been bootstrapped, here or on another node.
   bool has_cluster() const;
+  /// As in shard_status. Never together with is_down().
+  bool is_restarting() const noexcept { return is_restarting_; }
   /// All nodes of the cluster.
   std::vector<std::string> nodes() const;
   /// As in view(), which copies much more.
@@ -162,7 +164,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::string actors_failure_;
 
   const std::shared_ptr<event_loop> machine_loop_, runner_loop_;  // the log may keep the first one's waker
-  std::atomic<bool> is_down_{false};
+  std::atomic<bool> is_down_{false}, is_restarting_{false};
   std::atomic<std::uint64_t> history_revision_{0};
   read_access readers_;
   state_listeners passive_listeners_;

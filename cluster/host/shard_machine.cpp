@@ -89,6 +89,7 @@ instant shard_machine::step(std::vector<input::any> inputs, instant now) {
                         : replica_.leader_metadata()                                                   ? replica_.leader_metadata()->applied
                                                                                                        : 0;
   readers.reads.close(now, to_ms(now));
+  if (status_.is_restarting) readers.reads.postpone_expiry(now);
   readers.reads.advance([this](std::uint64_t n) { return discover_leader(n); }, now, readable);
   replica_->advance();
   publish();
@@ -113,9 +114,9 @@ void shard_machine::tick() {
   const bool has_beaten = raft_messages_ != sent_before || (is_quiescent_ && is_due(heartbeat_ticks)) || replica_->who().voters.size() == 1;
   if (is_due(2)) ports_.tick_facade();
   // Each shard of each node tells every other node. Microservices have many of both.
-  const bool is_split = !settings_.placement.microservice.empty();
+  const bool is_split = !settings_.placement.microservice.empty() || settings_.placement.is_spare;
   if (bootstrap_ && is_due(is_split ? maintenance_ticks : 2)) discover_cluster();
-  if (is_due(only_needs_metadata() ? maintenance_ticks : 4) && !(is_split && bootstrap_)) announce();
+  if ((is_leaving_cluster() || is_due(only_needs_metadata() ? maintenance_ticks : 4)) && !(is_split && bootstrap_)) announce();
   if (has_beaten && readers.is_lease_wanted.exchange(false)) readers.reads.gather(nobody_waits);  // the question goes with the heartbeat
   if (is_due(is_asleep_ && is_quiescent_ ? 2 * maintenance_ticks : maintenance_ticks)) {
     check_declaration();
@@ -128,6 +129,7 @@ void shard_machine::tick() {
     update_nodes();
     update_routes();
     report();
+    yield_to_added_microservice();
     rebalance_leadership();
     compare_states();
     send_repairs();
@@ -173,6 +175,7 @@ void shard_machine::take(input::message& m) try {
     case metadata_channel: return on_metadata(decode<shard_metadata>(m.bytes));
     case repair_channel: repair_offer_ = decode<repair_offer>(m.bytes); return;
     case probe_channel: probe_ = decode<transfer_probe>(m.bytes); return;
+    case stop_channel: return on_stop_notice(m.node, decode<stop_notice>(m.bytes));
     case probe_reply_channel:
       if (hand_over_) hand_over_->transfer.receive_response(decode<probe_reply>(m.bytes), now_);
       return;

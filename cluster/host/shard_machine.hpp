@@ -5,6 +5,9 @@
 // learner, then as a voter once it has caught up. A node that was removed while offline hears from no leader, so it also announces itself,
 // and is told to rejoin as a new replica.
 //
+// A leader that stops without a successor tells the nodes that have no replica. For them, the shard is then restarting rather than down,
+// until it has a leader again or the time limit has passed (ADR 156).
+//
 // A leader stores its declaration before its actors start. So a node whose declaration differs from the stored one transfers leadership, as
 // long as a voter with the stored one is up. A node that cannot read the stored declaration stops (ADR 93).
 #pragma once
@@ -14,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -46,6 +50,7 @@ struct shard_status {
   std::string reported_history;          ///< by the leader, to a node without a replica
   bool takes_requests = false;           ///< as of facade_host
   bool is_down = false;                  ///< as of other_nodes
+  bool is_restarting = false;            ///< its leader has stopped on purpose, and requests wait for the next one
   bool has_cluster = false;              ///< the shard has been bootstrapped
   std::uint64_t revision = 0;            ///< grows when more changes than update() always copies
 
@@ -157,6 +162,15 @@ class shard_machine {
     bool stores_choice = false;  // of an operator, once the successor has accepted
   };
 
+  struct announced_stop {
+    std::uint64_t term = 0;
+    instant awaited_until;
+  };
+  struct unconfirmed_notices {
+    std::set<std::string> nodes;
+    instant given_up_at, resent_at;
+  };
+
   // Raft and reads: shard_machine.cpp
   replica_dependencies wire_replica();
   void take(input::message& m);
@@ -181,7 +195,11 @@ class shard_machine {
   bool send(const std::string& node, host_channel channel, std::string message) {
     return ports_.peer_connections.send(node, channel, std::move(message));
   }
-  node_row own_row() const { return {replica_->id(), peers_.own_address(), settings_.microservice}; }
+  node_row own_row() const {
+    const auto& placement = settings_.placement;
+    const bool claims = placement.is_spare && !placement.microservice.empty() && placement.microservice == settings_.microservice;
+    return {replica_->id(), peers_.own_address(), settings_.microservice, claims};
+  }
   /// Empty: none is known, or it is this one.
   std::string leader_name() const;
 
@@ -193,12 +211,17 @@ class shard_machine {
   void check_for_total_loss();
   void refuse_second_cluster() const;
   void refuse_duplicate_name() const;
+  void refuse_other_claim() const;
+  bool awaits_handover() const;
+  bool is_leaving_cluster() const;
+  bool has_left_cluster() const;
   bool only_needs_metadata() const;
   void announce();
   void consider(const announcement& a);
   void report();
   void on_report(const std::string& node, node_report r);
   void update_routes();
+  void update_availability();
   bool is_down() const;
   void update_nodes();
   bool takes_requests();
@@ -221,8 +244,11 @@ class shard_machine {
   void check_actors();
   void update_leadership();
   void advance_leaving();
+  bool announce_stop();
+  void on_stop_notice(const std::string& node, stop_notice n);
   void rebalance_leadership();
   void yield_to_placed_node();
+  void yield_to_added_microservice();
   std::string preferred_leader() const;
   bool can_take_over(const std::string& node) const;
   void yield_to_relay_of(const std::string& node);
@@ -308,12 +334,15 @@ class shard_machine {
   std::optional<instant> withholds_since_;  // its actors could have started
   std::optional<hand_over> hand_over_;
   std::optional<transfer_probe> probe_;  // the leader's probe, until this replica reaches its index
-  instant acts_since_, actors_failed_at_;
+  instant acts_since_, actors_failed_at_, stopping_since_;
+  bool has_announced_departure_ = false;
   instant rebalances_leadership_at_;  // not before
   std::uint64_t deferring_term_ = 0;  // the last one in which this node was elected …
   instant defers_until_;              // … and how long it leaves leadership to a node of the stored declaration
   std::function<void()> on_left_;     // set: the node stops
   bool has_retried_leaving_ = false;
+  std::optional<unconfirmed_notices> stop_notices_;  // of this node's stop
+  std::optional<announced_stop> leaders_stop_;       // the latest that another node has announced
 };
 
 }  // namespace crema::cluster

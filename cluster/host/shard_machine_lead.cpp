@@ -17,8 +17,8 @@ constexpr std::chrono::seconds deferral_max{10};  // the shard takes no command 
 }  // namespace
 
 void shard_machine::update_leadership() {
-  const bool is_here =
-      keeps_leadership() && !is_forming_ && ports_.readers.has_replica && !defers_to_stored_declaration() && !withholds_actors();
+  const bool is_here = keeps_leadership() && !is_forming_ && ports_.readers.has_replica && !awaits_handover() &&
+                       !defers_to_stored_declaration() && !withholds_actors();
   if (is_here || !replica_->is_ready_to_lead()) withholds_since_.reset();
   leadership_state lead{status_.view.agreement.term, is_here ? settings_.node : leader_name(), is_here,
                         !is_here && replica_->is_ready_to_lead()};
@@ -49,6 +49,7 @@ void shard_machine::take(input::step_down& /*s*/) {
 
 void shard_machine::take(input::leave& l) {
   on_left_ = std::move(l.done);
+  stopping_since_ = now_;
   report();  // or a node of another version would wait to transfer leadership back
   send(leader_name(), probe_reply_channel, encode(probe_reply{replica_->id(), status_.lead.term, 0, false}));  // it may have accepted
   if (replica_->is_ready_to_lead() && !(hand_over_ && hand_over_->transfer.successor() != 0)) begin_transfer(candidates());
@@ -57,11 +58,46 @@ void shard_machine::take(input::leave& l) {
 // It may have been elected meanwhile, or its first successor has failed.
 void shard_machine::advance_leaving() {
   if (!on_left_ || has_actors_ || hand_over_) return;
-  if (replica_->agreement().status().as == role::leader && !std::exchange(has_retried_leaving_, true)) {
-    needs_another_step_ = true;
-    return begin_transfer(candidates());
+  constexpr std::chrono::seconds removed_within{10};  // after that, the shard has lost a voter, as if the node had failed
+  const bool awaits_removal = is_leaving_cluster() && now_ - stopping_since_ < removed_within && !has_left_cluster();
+  if (replica_->agreement().status().as == role::leader) {
+    if (!std::exchange(has_retried_leaving_, true) || (awaits_removal && !candidates().empty())) {
+      needs_another_step_ = true;
+      return begin_transfer(candidates());
+    }
+  } else if (awaits_removal) {
+    return;
   }
-  std::exchange(on_left_, [] {})();
+  if (is_leaving_cluster() && !bootstrap_ && !std::exchange(has_announced_departure_, true)) announce();  // so that its row goes, too
+  if (announce_stop()) std::exchange(on_left_, [] {})();
+}
+
+// Returns true once the node may go. It waits for receipts, because the transport drops what it has not written when it closes.
+bool shard_machine::announce_stop() {
+  constexpr std::chrono::seconds receipts_within{1};
+  const auto raft = replica_->agreement().status();
+  if (raft.as != role::leader) return true;
+  if (!stop_notices_) {
+    stop_notices_ = {{}, now_ + receipts_within, now_};
+    for (const auto& [name, row] : status_.view.nodes)
+      if (!has(replica_->who().voters, row.replica)) stop_notices_->nodes.insert(name);
+  }
+  auto& [nodes, given_up_at, resent_at] = *stop_notices_;
+  if (now_ >= resent_at) {
+    resent_at = now_ + tick_interval;
+    std::erase_if(nodes, [&](const std::string& node) { return !send(node, stop_channel, encode(stop_notice{raft.term})); });
+  }
+  return nodes.empty() || now_ >= given_up_at;
+}
+
+void shard_machine::on_stop_notice(const std::string& node, stop_notice n) {
+  if (n.is_receipt) {
+    if (stop_notices_) stop_notices_->nodes.erase(node);
+    return;
+  }
+  if (!leaders_stop_ || leaders_stop_->term < n.term) leaders_stop_ = {n.term, now_ + settings_.restart_time_limit};
+  update_availability();
+  send(node, stop_channel, encode(stop_notice{n.term, true}));
 }
 
 // A copy of the state is not relayed, so the relay node is the better leader.
@@ -106,6 +142,23 @@ void shard_machine::yield_to_placed_node() {
   if (std::ranges::count(placed, settings_.node) > 0) return;
   for (const auto& node : placed)
     if (const auto id = candidate(node); id && reaches_as_many(node)) return begin_transfer({*id});
+}
+
+// A spare shard goes to its microservice once this leader is the last replica elsewhere. Before any node has claimed it, it goes to one
+// that does not know of the microservice, and so keeps the shard available.
+void shard_machine::yield_to_added_microservice() {
+  const auto& view = status_.view;
+  if (!view.placement.is_spare || !keeps_leadership() || hand_over_ || view.placement.admits(own_row())) return;
+  const bool is_claimed = !claimant_among(view.nodes).empty();
+  std::vector<replica_id> successors;
+  for (const auto& [name, row] : view.nodes) {
+    if (name == settings_.node || !is_member(replica_->who(), row.replica)) continue;
+    if (is_claimed && !view.placement.admits(row)) return;
+    if (const auto id = members_.transfer_target(*replica_, name, now_);
+        id && (is_claimed || peers_.declaration_of(name) == any_declaration))
+      successors.push_back(*id);
+  }
+  if (!successors.empty()) begin_transfer(std::move(successors));
 }
 
 // The operator's choice, or else the first node of the placement. Empty: neither can lead now.

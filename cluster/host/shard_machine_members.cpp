@@ -103,6 +103,33 @@ void shard_machine::refuse_duplicate_name() const {
                                 "; choose another name");
 }
 
+// Otherwise it would send the commands of one microservice to another.
+void shard_machine::refuse_other_claim() const {
+  const auto& own = settings_.placement.microservice;
+  if (const auto claimant = claimant_among(status_.view.nodes); !own.empty() && !claimant.empty() && claimant != own)
+    throw std::invalid_argument("cluster.addedMicroservices lists '" + own + "' in the place of '" + claimant +
+                                "', which was added before. Keep the order of that list, and append a new microservice");
+}
+
+// An added microservice runs only once no other node has a replica of its shard, since an older version could not read what it records.
+bool shard_machine::awaits_handover() const {
+  const auto& placement = settings_.placement;
+  if (!placement.is_spare || placement.microservice.empty()) return false;
+  const auto& view = status_.view;
+  const auto is_foreign = [&](const auto& n) { return !placement.admits(n.second) && is_member(view.who, n.second.replica); };
+  return claimant_among(view.nodes).empty() || std::ranges::any_of(view.nodes, is_foreign);
+}
+
+// An autoscaler may never start it again, and the remaining nodes need not be a majority with its vote.
+bool shard_machine::is_leaving_cluster() const {
+  return on_left_ && settings_.leaves_on_stop && std::ranges::count(settings_.join, peers_.own_address()) == 0;
+}
+
+bool shard_machine::has_left_cluster() const {
+  const auto& metadata = replica_.leader_metadata();
+  return !is_member(metadata && metadata->applied >= replica_->applied() ? metadata->who : replica_->who(), replica_->id());
+}
+
 // It neither has nor needs a replica, and the leader knows it.
 bool shard_machine::only_needs_metadata() const {
   if (replica_->applied() != 0 || !replica_.has_fresh_metadata(now_)) return false;
@@ -118,8 +145,8 @@ void shard_machine::announce() {
   const bool is_voter =
       ports_.readers.has_replica && has(replica_->who().voters, own.replica) && read_nodes(*replica_)[settings_.node] == own;
   // A node that hears from no leader may have been removed while offline, which its own state cannot show.
-  if (is_voter && replica_->agreement().status().leader != 0) return;
-  const announcement a{settings_.node, own, replica_->applied(), only_needs_metadata(), is_watching()};
+  if (is_voter && replica_->agreement().status().leader != 0 && !is_leaving_cluster()) return;
+  const announcement a{settings_.node, own, replica_->applied(), only_needs_metadata(), is_watching(), is_leaving_cluster()};
   ports_.readers.are_events_polled = false;
   if (a.is_watching) announced_watching_at_ = now_;
   if (replica_->is_ready_to_lead()) return consider(a);
@@ -135,8 +162,17 @@ void shard_machine::consider(const announcement& a) {
                      {{"node", a.name}});
     return;
   }
+  if (a.is_leaving) {
+    if (!keeps_leadership()) return;                                                  // it will ask again
+    const bool is_permanent = std::ranges::count(settings_.join, a.row.address) > 0;  // a node need not list itself
+    if (!is_permanent) membership::let_leave(*replica_, a, ports_.peer_connections.reachable());
+    return send_metadata_to(a.name);
+  }
   peers_.learn(a.name, a.row);
-  if (settings_.placement.admits(a.row)) empty_nodes_[a.name] = a.applied == 0 ? now_ : instant();
+  if (settings_.placement.admits(a.row) || (settings_.placement.is_spare && a.applied != 0))
+    empty_nodes_[a.name] = a.applied == 0 ? now_ : instant();
+  else
+    empty_nodes_.erase(a.name);
   if (a.applied != 0) begins_empty_ = false;
   if (std::exchange(status_.view.announced[a.name], a.row.replica) != a.row.replica) ++status_.revision;
   if (!replica_->is_ready_to_lead()) {
@@ -203,7 +239,14 @@ void shard_machine::on_report(const std::string& node, node_report r) {
 void shard_machine::update_routes() {
   for (const auto& node : peers_.update_routes(now_)) ports_.on_loss(node);
   status_.view.relays = peers_.routes();
-  status_.is_down = is_down();
+  update_availability();
+}
+
+// A process that starts again is elected in a later term.
+void shard_machine::update_availability() {
+  const auto& metadata = replica_.leader_metadata();
+  status_.is_restarting = leaders_stop_ && now_ < leaders_stop_->awaited_until && metadata && metadata->term <= leaders_stop_->term;
+  status_.is_down = !status_.is_restarting && is_down();
   ++status_.revision;
 }
 
@@ -211,8 +254,10 @@ void shard_machine::update_routes() {
 bool shard_machine::is_down() const {
   constexpr std::chrono::seconds answers_within{1};
   const auto& view = status_.view;
-  if (settings_.placement.microservice.empty() || settings_.placement.admits(own_row())) return false;
+  if (view.placement.microservice.empty() || view.placement.admits(own_row())) return false;
   if (view.who.voters.empty()) return now_ - started_at_ >= answers_within;
+  if (awaits_handover()) return true;
+  if (view.is_voter(settings_.node)) return false;  // of a spare shard that is being handed over
   const auto reached = ports_.peer_connections.reachable();
   const auto voters = std::ranges::count_if(reached, [&](const std::string& node) { return view.is_voter(node); });
   return 2 * voters <= std::ssize(view.who.voters) && std::ranges::count(reached, leader_name()) == 0;
@@ -233,9 +278,11 @@ void shard_machine::update_nodes() {
   for (const auto& [name, row] : view.nodes)
     if (!nodes.contains(name)) peers_.forget(name);
   view.nodes = std::move(nodes);
+  view.placement = settings_.placement.as_claimed(view.nodes);
   view.drained = leader_metadata ? leader_metadata->drained : read_drained(*state);
   view.chosen_leader = read_chosen_leader(*state);
   refuse_second_cluster();
+  refuse_other_claim();
 }
 
 bool shard_machine::takes_requests() {
@@ -245,6 +292,7 @@ bool shard_machine::takes_requests() {
   const bool votes = view.is_voter(settings_.node);
   if (view.replicas == 0) return votes;
   if (has_been_ready_) return true;
+  if (own_row().claims_shard && awaits_handover()) return false;
   // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.
   const auto placed = view.placed();
   const auto voters = std::ranges::count_if(view.nodes, [&](const auto& n) { return view.is_voter(n.first); });
@@ -325,7 +373,8 @@ void shard_machine::on_metadata(shard_metadata leader_metadata) {
   auto history = leader_metadata.history;
   if (!replica_.apply_metadata(std::move(leader_metadata), now_)) return;
   bootstrap_.reset();
-  if (std::exchange(status_.is_down, false)) ++status_.revision;
+  if (status_.is_restarting) update_availability();
+  if (!awaits_handover() && std::exchange(status_.is_down, false)) ++status_.revision;
   if (has_other_nodes) update_nodes();
   if (std::exchange(status_.reported_history, history) == history) return;
   ++status_.revision;

@@ -19,12 +19,14 @@ std::uint64_t share_of(std::uint64_t whole, std::uint64_t parts, std::uint64_t l
   return std::max(whole / parts, std::min(whole, least));
 }
 
-replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas) {
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id spare) {
   constexpr std::uint32_t all_admitted = 64;  // the limit of cluster.replicas. 0 would give a replica to each node
   if (system.microservices.empty()) return {shard.shard, replicas};
   const auto owner = microservice_of(system, shard);
-  if (!owner) return {shard.shard, all_admitted, {}, true};
-  return {shard.shard, replicas == 0 ? all_admitted : replicas, system.contexts[system.microservices[*owner].front()].stored_name};
+  const bool is_spare = shard.shard + spare * shards_per_microservice(system, shard.shards) >= shard.shards;
+  if (!owner) return {shard.shard, all_admitted, {}, true, is_spare};
+  return {shard.shard, replicas == 0 ? all_admitted : replicas, system.contexts[system.microservices[*owner].front()].stored_name, false,
+          is_spare};
 }
 
 started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::node_dependencies parts,

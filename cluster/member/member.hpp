@@ -38,6 +38,8 @@ struct member_dependencies {
   actors::node_dependencies node;  ///< without its store
   std::string version;             ///< of this program
   std::uint64_t declaration = 0;   ///< storage::declaration_digest() of its system
+  /// How long requests wait for a leader that has stopped on purpose, and has no successor.
+  std::chrono::milliseconds restart_time_limit = command_request().time_limit;
   std::function<decltype(start_actor_threads)> start_actors = start_actor_threads;
   std::function<std::shared_ptr<view_copy>(shard_position)> make_copy = {};  ///< of each shard's views
   std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits = {};  ///< by shard, for continuous backup
@@ -57,7 +59,7 @@ std::unique_ptr<member> make_member(const member_dependencies& p);
 void remember_shared_settings(const std::filesystem::path& directory, const transport_settings& settings);
 
 /// Which nodes have a replica of the shard. `replicas`: as in node_settings.
-replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas);
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id spare = 0);
 
 /// Divides a node-wide size into `parts`, with a lower bound.
 std::uint64_t share_of(std::uint64_t whole, std::uint64_t parts, std::uint64_t least = 4U << 20U) noexcept;

@@ -125,8 +125,11 @@ host_dependencies shard_member::host_dependencies_of() {
   h.listen = parts_.cluster.peer_connections.listen;
   h.join = parts_.cluster.join;
   h.remove_after = parts_.cluster.remove_after;
+  h.restart_time_limit = parts_.restart_time_limit;
   const auto& system = *parts_.node.system;
-  h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas);
+  h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.spare_microservices);
+  // With fewer replicas than nodes, a replica must move before its node goes, which takes a drain.
+  h.leaves_on_stop = !system.microservices.empty() && h.remove_after.count() > 0 && parts_.cluster.replicas == 0;
   h.microservice = parts_.cluster.microservice;
   h.shard_name = describe_shard(system, parts_.runtime.place);
   h.is_one_of_several = parts_.cluster.shards > 1;
@@ -141,7 +144,7 @@ host_dependencies shard_member::host_dependencies_of() {
   h.fitness = parts_.fitness;
   h.is_node_ready = [this] { return whole().facade().ready(); };
   h.version = parts_.version;
-  h.declaration = h.placement.one_per_microservice ? 1 : parts_.declaration;  // any version can lead the coordination shard
+  h.declaration = h.placement.one_per_microservice ? any_declaration : parts_.declaration;
   h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };
   if (parts_.first_state) h.first_state = std::bind_front(parts_.first_state, h.placement.shard);
   if (const auto owner = microservice_of(system, parts_.runtime.place)) prepare_for_total_loss(h, system.microservices[*owner]);
@@ -176,7 +179,9 @@ shard_reader::parts shard_member::reader_dependencies_of() {
           .runtime = parts_.runtime,
           .directory = parts_.directory / "lent",
           .time_limit = parts_.cluster.query_time_limit,
-          .is_down = [this] { return host_.is_down(); }};
+          .is_down = [this] { return host_.is_down(); },
+          .is_restarting = [this] { return host_.is_restarting(); },
+          .restart_time_limit = parts_.restart_time_limit};
 }
 
 node_faults::parts shard_member::fault_dependencies_of() {

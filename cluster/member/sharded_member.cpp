@@ -21,16 +21,17 @@ std::uint64_t expected_nodes(const node_settings& c) {
   return std::max<std::uint64_t>(1 + static_cast<std::uint64_t>(std::ranges::count_if(c.join, is_another)), c.replicas);
 }
 
-// A node with other shards or microservices is refused. A microservice may gain a context.
+// A node with other shards or microservices is refused. A microservice may gain a context, and a spare one may be taken.
 std::string cluster_name_of(const node_settings& c, const system_declaration& system) {
   const auto each = shards_per_microservice(system, c.shards);
   auto name = c.name + " with " + std::to_string(each) + (each == 1 ? " shard" : " shards");
-  for (const auto& contexts : system.microservices)
-    name.append(&contexts == &system.microservices.front() ? " in each of " : ", ").append(system.contexts[contexts.front()].stored_name);
-  return name;
+  if (system.microservices.empty()) return name;
+  for (shard_id index = 0; index + c.spare_microservices < count_ranges(system); ++index)
+    name.append(index == 0 ? " in each of " : ", ").append(system.contexts[system.microservices[index].front()].stored_name);
+  return c.spare_microservices == 0 ? name : name + " and " + std::to_string(c.spare_microservices) + " spare";
 }
 
-// Divides a size down to its lower bound, for the coordination shard, which has little data.
+// Divides a size down to its lower bound, for a shared shard, which has little data.
 constexpr std::uint64_t no_share = ~std::uint64_t{0};
 
 bool is_gateway(const member_dependencies& p) { return !p.node.system->microservices.empty() && p.cluster.microservice.empty(); }
@@ -65,8 +66,10 @@ sharded_member::sharded_member(const member_dependencies& p)
                                                        : of_each_node(std::uint64_t{shards} * p.cluster.replicas);
   for (shard_id shard = 0; shard < shards; ++shard)  // before the first becomes a replica, which a standalone node cannot open
     require_replica_or_closed(replica_dependencies_of(p.directory / storage::name_of_shard(shard), p.store));
+  const auto busy_slots = is_split ? std::make_shared<actors::node_slots>(system.contexts.size()) : nullptr;
   for (shard_id shard = 0; shard < shards; ++shard) {
     auto of_shard = of_node;
+    of_shard.node.busy_slots = busy_slots;
     of_shard.whole = this;
     of_shard.connect = std::bind_front(&shared_transport::open, peer_connections, shard);
     of_shard.started_at = now;
@@ -76,7 +79,7 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.runtime = share_of_shard(of_node.runtime, of_shard.shards_led);
     of_shard.runtime.place = {shard, shards};
     of_shard.store = share_of_shard(of_node.store, replicas_here, of_shard.shards_led);
-    if (is_coordination_shard(system, shard)) {
+    if (is_shared_shard(system, {shard, shards})) {
       of_shard.store = share_of_shard(of_node.store, no_share, 1);
       of_shard.store.filter_bytes = 0;
     } else if (!placement_of(system, {shard, shards}, p.cluster.replicas).admits({.address = {}, .microservice = p.cluster.microservice})) {
@@ -88,6 +91,7 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
     of_shard.node.shard_map = shard_map_.get();
     of_shard.node.is_shard_down = [this](shard_id other) { return host(other).is_down(); };
+    of_shard.node.is_shard_restarting = [this](shard_id other) { return host(other).is_restarting(); };
     if (p.make_copy) of_shard.node.copy = p.make_copy({shard, shards});
     of_shard.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts,
                                                                     const auto& settings) {

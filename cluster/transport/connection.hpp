@@ -80,6 +80,8 @@ class connection : public std::enable_shared_from_this<connection> {
   void close(const std::string& why);
   /// Whether the peer's certificate names `node`. Always true without TLS.
   bool authenticates_as(const std::string& node);
+  /// Whether it is connected, and TLS is set up.
+  bool has_begun() const noexcept { return begun_; }
   bool closed() const noexcept { return user_ == nullptr; }
 
  private:

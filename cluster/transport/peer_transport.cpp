@@ -125,6 +125,17 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   // Transport thread only.
   std::optional<std::uint64_t> incarnation() const { return incarnation_; }
 
+  // The node has dialled this one, so it is back. DNS may still have its previous address, so a name is bypassed for one attempt.
+  void dial_back(const net::ip::address& from) {
+    if (incarnation_ || failed_dials_ == 0) return;
+    auto to = address();
+    if (!numeric_endpoint(to)) {
+      to = (from.is_v6() ? "[" + from.to_string() + "]" : from.to_string()) + to.substr(std::min(to.rfind(':'), to.size()));
+      if (const auto c = connection_.lock(); c && !c->has_begun()) c->close("it has called from " + from.to_string());
+    }
+    dial(to);
+  }
+
   void stop() {
     stopped_ = true;
     redial_.cancel();
@@ -171,10 +182,11 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   }
 
  private:
-  void dial() {
+  void dial() { dial(address()); }
+  void dial(const std::string& to) {
     redial_.cancel();
     if (injected().cut) return dial_later();
-    if (!stopped_ && connection_.expired()) connection_ = engine_.dial(address(), node_, connection_purpose::messages, shared_from_this());
+    if (!stopped_ && connection_.expired()) connection_ = engine_.dial(to, node_, connection_purpose::messages, shared_from_this());
   }
 
   void come_up(connection& c, const welcome& w) {
@@ -328,10 +340,17 @@ class listener {
  public:
   /// The incarnation that has a name, if any.
   using name_holders = std::function<std::optional<std::uint64_t>(const std::string& node)>;
+  /// A node was welcomed.
+  using welcome_handler = std::function<void(const std::string& node, const net::ip::address& from)>;
 
   /// Throws std::invalid_argument for an invalid address, std::runtime_error where it cannot listen.
-  listener(engine& e, name_holders holder_of)
-      : engine_(e), holder_of_(std::move(holder_of)), acceptor_(listen(e)), pause_(e.io), names_(e.settings.silence_max) {}
+  listener(engine& e, name_holders holder_of, welcome_handler on_welcome)
+      : engine_(e),
+        holder_of_(std::move(holder_of)),
+        on_welcome_(std::move(on_welcome)),
+        acceptor_(listen(e)),
+        pause_(e.io),
+        names_(e.settings.silence_max) {}
 
   void accept() {
     acceptor_.async_accept([this](const error_code& e, tcp::socket socket) {
@@ -359,7 +378,7 @@ class listener {
  private:
   class stranger : public connection_handler {
    public:
-    stranger(listener& l, std::string from) : listener_(l), from_(std::move(from)) {}
+    stranger(listener& l, net::ip::address from) : listener_(l), from_(std::move(from)) {}
 
     void on_frame(connection& c, const frame& f) override {
       if (f.kind != frame_kind::hello) throw_bad_frame(f);
@@ -370,19 +389,20 @@ class listener {
       if (const auto objection = listener_.objection_to_name(h); !objection.empty()) return c.refuse(std::string(objection));
       e.compare_settings(h.node, h.settings);
       if (!e.objection_to_self.empty()) return c.refuse(e.objection_to_self);
+      if (h.purpose == connection_purpose::messages) listener_.on_welcome_(h.node, from_);
       auto user = h.purpose == connection_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
       c.set_connection_handler(std::move(user),
                                std::clamp<std::chrono::milliseconds>(std::chrono::milliseconds(h.silence_ms_max), 10ms, 60s));
       c.send({frame_kind::welcome, std::min(h.version, peer_protocol_version),
               encode(welcome{e.owner.node, e.cluster_id, e.incarnation, e.announce_settings()})});
     }
-    void on_closed(const std::string& why) override { listener_.record_denial(from_, why); }
+    void on_closed(const std::string& why) override { listener_.record_denial(from_.to_string(), why); }
 
     std::weak_ptr<connection> on;
 
    private:
     listener& listener_;
-    const std::string from_;
+    const net::ip::address from_;
   };
 
   std::string_view objection_to_name(const hello& h) {
@@ -398,7 +418,7 @@ class listener {
         if (const auto c = longest->on.lock()) c->close("it has not completed the handshake, and other connections are waiting");
     error_code gone;
     const auto from = socket.remote_endpoint(gone);
-    const auto user = std::make_shared<stranger>(*this, from.address().to_string());
+    const auto user = std::make_shared<stranger>(*this, from.address());
     const auto c = std::make_shared<connection>(std::move(socket), engine_.certificates, engine_.settings.silence_max, user);
     user->on = c;
     strangers_.push_back(user);
@@ -420,6 +440,7 @@ class listener {
 
   engine& engine_;
   const name_holders holder_of_;
+  const welcome_handler on_welcome_;
   tcp::acceptor acceptor_;
   net::steady_timer pause_;
   std::vector<std::weak_ptr<stranger>> strangers_;  // the longest here first
@@ -434,7 +455,8 @@ class tcp_transport final : public peer_transport {
  public:
   tcp_transport(const transport_settings& s, const local_peer& owner, transport_events events)
       : engine_{s, owner, std::move(events), s.tls ? load_certificates(s) : nullptr},
-        listener_(engine_, [this](const std::string& node) { return holder_of(node); }) {
+        listener_(
+            engine_, [this](const std::string& node) { return holder_of(node); }, std::bind_front(&tcp_transport::dial_back, this)) {
     if (constexpr auto bytes_max = frame_payload_max - 4096; engine_.announce_settings().size() > bytes_max)
       throw std::invalid_argument("the changed settings and grants take more than " + std::to_string(bytes_max) +
                                   " bytes, so nodes cannot compare them; move grants from security.permissionsFile into the declaration");
@@ -515,6 +537,10 @@ class tcp_transport final : public peer_transport {
     const std::lock_guard lock(mutex_);
     const auto found = peers_.find(node);
     return found == peers_.end() ? nullptr : found->second;
+  }
+
+  void dial_back(const std::string& node, const net::ip::address& from) {
+    if (const auto p = find(node)) p->dial_back(from);
   }
 
   std::optional<std::uint64_t> holder_of(const std::string& node) const {

@@ -24,9 +24,11 @@ const context_declaration& context_in_group(const system_declaration& system, st
   throw std::invalid_argument("there is no context " + in_quotes(name) + "; " + system.name + " has " + known);
 }
 
-std::vector<context_list> parse_groups(const system_declaration& system, const std::vector<std::string>& groups) {
+std::string_view first_context_of(std::string_view group) { return group.substr(0, group.find('+')); }
+
+std::vector<context_list> parse_groups(const system_declaration& system, const std::vector<std::string>& groups,
+                                       std::vector<bool>& is_named) {
   std::vector<context_list> all;
-  std::vector<bool> is_named(system.contexts.size());
   for (const std::string_view group : groups) {
     auto& own = all.emplace_back();
     for (std::size_t begin = 0; begin <= group.size();) {
@@ -38,19 +40,28 @@ std::vector<context_list> parse_groups(const system_declaration& system, const s
       begin = end + 1;
     }
   }
+  return all;
+}
+
+std::vector<context_list> parse_split(const system_declaration& system, const microservice_split& split) {
+  std::vector<bool> is_named(system.contexts.size());
+  auto all = parse_groups(system, split.groups, is_named);
+  const auto added = parse_groups(system, split.added, is_named);
   for (const auto& c : system.contexts)
     if (!c.service && !is_named[c.index]) all.push_back({c.index});
   if (all.size() < 2) throw std::invalid_argument("all contexts would be in one microservice; leave some out, or do not split the system");
   std::ranges::sort(all, {}, [&](const context_list& own) -> const std::string& { return system.contexts[own.front()].stored_name; });
+  all.insert(all.end(), added.begin(), added.end());
   return all;
 }
 
 }  // namespace
 
-void split_into_microservices(system_declaration& system, const std::vector<std::string>& groups) {
-  system.microservices = parse_groups(system, groups);
-  const auto count = static_cast<shard_id>(system.microservices.size());
-  for (shard_id index = 0; index < count; ++index)
+void split_into_microservices(system_declaration& system, const microservice_split& split) {
+  if (split.added.size() > split.spare) throw std::invalid_argument("more microservices are added than there are spare ones");
+  system.microservices = parse_split(system, split);
+  const auto count = static_cast<shard_id>(system.microservices.size() - split.added.size()) + split.spare;
+  for (shard_id index = 0; index < system.microservices.size(); ++index)
     for (const auto context : system.microservices[index]) system.contexts[context].microservice = {index, count};
   const auto is_foreign = [&](const record_type* event, microservice_position own) {
     const auto* const recorder = system.recorder_of(*event);
@@ -64,6 +75,25 @@ void split_into_microservices(system_declaration& system, const std::vector<std:
   for (auto& book : system.books)
     book.spans_microservices =
         std::ranges::any_of(book.entries, [&](const auto& e) { return is_foreign(e.event, system.contexts[book.context].microservice); });
+}
+
+std::vector<std::string> declared_microservices(const system_declaration& system, std::vector<std::string> added) {
+  const auto is_declared = [&](const std::string& group) {
+    const auto name = first_context_of(group);
+    return std::ranges::any_of(system.contexts, [&](const auto& c) { return c.name == name || c.stored_name == name; });
+  };
+  added.erase(std::ranges::find_if_not(added, is_declared), added.end());
+  return added;
+}
+
+// Only added microservices can be out of the order of names. One that is in order has the same shards either way.
+microservice_split split_with(const std::vector<std::string>& groups, shard_id untaken) {
+  const auto added = std::ranges::is_sorted_until(groups, {}, first_context_of);
+  return {{groups.begin(), added}, untaken + static_cast<shard_id>(groups.end() - added), {added, groups.end()}};
+}
+
+shard_id count_ranges(const system_declaration& system) noexcept {
+  return system.microservices.empty() ? 0 : system.contexts[system.microservices.front().front()].microservice.count;
 }
 
 std::vector<std::string> microservice_groups(const system_declaration& system) {
@@ -104,15 +134,16 @@ const std::string& microservice_name(const system_declaration& system, shard_id 
 
 std::optional<shard_id> microservice_of(const system_declaration& system, shard_position shard) noexcept {
   if (system.microservices.empty() || shard.shard == coordination_shard) return std::nullopt;
-  return (shard.shard - 1) / shards_per_microservice(system, shard.shards);
+  const auto index = (shard.shard - 1) / shards_per_microservice(system, shard.shards);
+  return index < system.microservices.size() ? std::optional(index) : std::nullopt;
 }
 
 shard_id total_shards(const system_declaration& system, shard_id each) noexcept {
-  return system.microservices.empty() ? each : 1 + static_cast<shard_id>(system.microservices.size()) * each;
+  return system.microservices.empty() ? each : 1 + count_ranges(system) * each;
 }
 
 shard_id shards_per_microservice(const system_declaration& system, shard_id total) noexcept {
-  return system.microservices.empty() ? total : (total - 1) / static_cast<shard_id>(system.microservices.size());
+  return system.microservices.empty() ? total : (total - 1) / count_ranges(system);
 }
 
 shard_range shards_of(const system_declaration& system, collection_ref collection, shard_id total) noexcept {
@@ -136,12 +167,23 @@ std::string describe_shard(const system_declaration& system, shard_position shar
 
 std::string describe_unavailable(const system_declaration& system, shard_mask missing, shard_id total) {
   auto names = (missing.count() == 1 ? "shard " : "shards ") + list_shards(missing);
+  auto count = missing.count();
   if (!system.microservices.empty()) {
     names.clear();
-    for (shard_id shard = 0; shard < total; ++shard)
-      if (missing[shard]) names.append(names.empty() ? "" : " and ").append(describe_shard(system, {shard, total}));
+    const auto each = shards_per_microservice(system, total);
+    for (shard_id shard = 0; shard < total; ++shard) {
+      if (!missing[shard]) continue;
+      const auto owner = microservice_of(system, {shard, total});
+      bool is_whole = owner && shard == 1 + *owner * each;
+      for (shard_id next = shard; is_whole && next < shard + each; ++next) is_whole = missing[next];
+      names.append(names.empty() ? "" : " and ");
+      names += is_whole ? "the microservice " + in_quotes(microservice_name(system, *owner)) : describe_shard(system, {shard, total});
+      if (!is_whole) continue;
+      shard += each - 1;
+      count -= each - 1;
+    }
   }
-  return capitalized(std::move(names)) + (missing.count() == 1 ? " is" : " are") + " unavailable.";
+  return capitalized(std::move(names)) + (count == 1 ? " is" : " are") + " unavailable.";
 }
 
 }  // namespace crema

@@ -2,6 +2,9 @@
 // deployment, so it changes where a system runs, and no answer. Pure.
 //
 // A group names the contexts of one microservice, as in "order+payment+sale". The first one names the microservice.
+//
+// The number of shards never changes. So a split has *spare microservices*: ranges of shards without contexts, after all others. A
+// microservice that is added later takes the next of them (docs/adr/0157).
 #pragma once
 
 #include <optional>
@@ -16,9 +19,25 @@ namespace crema {
 /// Holds what all microservices need: the history, consumer groups and erasures. Each microservice has a replica of it.
 inline constexpr shard_id coordination_shard = 0;
 
+/// As the settings have it.
+struct microservice_split {
+  std::vector<std::string> groups = {};
+  shard_id spare = 0;                   ///< including those that are taken
+  std::vector<std::string> added = {};  ///< the groups that have taken them, in that order
+};
+
 /// Each context that no group names becomes a microservice by itself. A view loses its placement if it projects the events of another
 /// microservice. Throws std::invalid_argument, which says how to correct the groups.
-void split_into_microservices(system_declaration& system, const std::vector<std::string>& groups);
+void split_into_microservices(system_declaration& system, const microservice_split& split);
+/// Returns `added` up to the first microservice that this version of the system does not declare. For this version, the others are spare.
+std::vector<std::string> declared_microservices(const system_declaration& system, std::vector<std::string> added);
+/// A split that gives these microservices in this order, and leaves `untaken` spare ones.
+microservice_split split_with(const std::vector<std::string>& groups, shard_id untaken);
+/// The ranges of shards: one for each microservice, also the spare ones. 0: the system is not split.
+shard_id count_ranges(const system_declaration& system) noexcept;
+inline shard_id untaken_microservices(const system_declaration& system) noexcept {
+  return count_ranges(system) - static_cast<shard_id>(system.microservices.size());
+}
 
 /// One for each microservice, with stored names; empty: the system is not split.
 std::vector<std::string> microservice_groups(const system_declaration& system);
@@ -28,10 +47,14 @@ std::string split_text(const system_declaration& system);
 /// The index of the microservice that has exactly these contexts. Throws std::invalid_argument, which says how to correct them.
 shard_id microservice_with(const system_declaration& system, const std::vector<std::string>& contexts);
 const std::string& microservice_name(const system_declaration& system, shard_id index);
-/// Of a shard; nothing for the coordination shard, and in a system that is not split.
+/// Of a shard; nothing for the coordination shard, for a spare one, and in a system that is not split.
 std::optional<shard_id> microservice_of(const system_declaration& system, shard_position shard) noexcept;
 inline bool is_coordination_shard(const system_declaration& system, shard_id shard) noexcept {
   return !system.microservices.empty() && shard == coordination_shard;
+}
+/// The coordination shard, or a spare one. It has no aggregates, a replica in each microservice, and any version of the system can lead it.
+inline bool is_shared_shard(const system_declaration& system, shard_position shard) noexcept {
+  return !system.microservices.empty() && !microservice_of(system, shard);
 }
 
 /// The shards of a system whose microservices have `each`.

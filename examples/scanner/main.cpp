@@ -1,8 +1,10 @@
 // scanner [SETTING=VALUE]…   reads a scanner's lines from the standard input, until that ends.
+// scanner COMMAND …          runs a command of Crema, such as verify.
 #include <caf/actor_system_config.hpp>
 #include <cstdlib>
 #include <iostream>
 #include <span>
+#include <string_view>
 
 #include <crema/node.hpp>
 #include "actors.hpp"
@@ -14,8 +16,10 @@ int main(int argc, char** argv) try {
     std::cerr << "scanner: " << why << '\n';
     std::_Exit(3);
   }};
-  for (const std::string setting : std::span(argv, static_cast<std::size_t>(argc)).subspan(1))
-    config.settings[setting.substr(0, setting.find('='))] = setting.substr(setting.find('=') + 1);
+  if (const auto exit_code = run_command(argc, argv, "scanner", declare, config)) return *exit_code;
+  if (argc > 1 && argv[1] != std::string_view("serve"))  // run_command has read the options of `serve`
+    for (const std::string setting : std::span(argv, static_cast<std::size_t>(argc)).subspan(1))
+      config.settings[setting.substr(0, setting.find('='))] = setting.substr(setting.find('=') + 1);
 
   caf::actor_system_config caf_config;
   caf::actor_system actors(caf_config);

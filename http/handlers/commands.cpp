@@ -256,7 +256,9 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
   if (plan.respond) return plan.respond(r, answer);
   response result{200, rows_media(r.accept)};
   if (answer.refused) {
-    result = render(why_refused(s, r, plan, *answer.refused), r);
+    auto why = why_refused(s, r, plan, *answer.refused);
+    why.has_checked_key = true;  // a facade that could not look it up says that the outcome is unknown
+    result = render(why, r);
   } else if (r.verb == method::remove || !answer.resource.row) {
     result = {204};
   } else {

@@ -72,7 +72,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "Correct the field that `field` names. The detail suggests the nearest known name. Nothing was changed."},
     {idempotency_key_reused, "idempotency-key-reused", 422, "Idempotency key reused",
      "This Idempotency-Key was already used for another request.",
-     "Use a new key of 1 to 255 bytes for each new request, and the old key only to repeat the same request."},
+     "Use a new key of 1 to 255 bytes for each new request, and the old key only to repeat the same request.", completion::unknown},
     {too_many_requests, "too-many-requests", 429, "Too many requests",
      "Something is scarce, and this address or user has more than its share.",
      "Wait as long as Retry-After says. Operators: see docs/budgets.md."},
@@ -206,7 +206,8 @@ response render(const problem& p, const request& r) {
   append_member(out, "message", detail);
   append_member(out, "path", path);
   append_member(out, "traceId", trace_id_text(r.trace));
-  if (!is_reading(r.verb)) append_member(out, "outcome", name_of(kind.outcome));
+  const auto outcome = r.has_idempotency_key && !p.has_checked_key ? completion::unknown : kind.outcome;
+  if (!is_reading(r.verb)) append_member(out, "outcome", name_of(outcome));
   if (!p.field.empty()) append_member(out, "field", visible(p.field));
   out += '}';
   if (p.retry_after_ms > 0) answer.header("Retry-After", std::to_string((p.retry_after_ms + 999) / 1000));

@@ -69,6 +69,8 @@ struct problem {
   std::int64_t retry_after_ms = 0;  ///< 0: no Retry-After
   std::string headers = {};         ///< further header lines
   bool close = false;
+  /// The request's Idempotency-Key was looked up. Otherwise it may repeat one that was carried out, and its outcome is unknown.
+  bool has_checked_key = false;
 };
 
 problem to_problem(const rejection& why);

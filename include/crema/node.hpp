@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <crema/serve.hpp>
@@ -28,6 +29,14 @@ struct node_config {
   /// node recovers it. It runs on the node's thread, so it must not destroy the node.
   std::function<void(const std::string& reason)> on_failure{};
 };
+
+/// Gives a program that owns `main` the commands of crema::serve, such as `launch`, `verify` and `restore`. Call it before any thread is
+/// started. `name` is that of the executable. The commands use the settings in `given`, unless their options override them.
+///
+/// If argv[1] is such a command, it runs, and this returns its exit code. Otherwise this returns nothing, and the program goes on. It also
+/// goes on after `serve`, whose options are then in `given`: that is how `launch` starts the program, once for each node. Throws a
+/// std::exception if the declaration is not usable.
+std::optional<int> run_command(int argc, const char* const* argv, const std::string& name, declare_system declare, node_config& given);
 
 /// Thread-safe.
 class node {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <type_traits>
 
 #include "core/encoding/codec.hpp"
 #include "core/encoding/principal_codec.hpp"
@@ -34,7 +35,15 @@ enum part : std::uint8_t {
 };
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
-std::uint16_t read_context(wire::reader& in, const type_catalog& types) { return index_of_context(types, in.varint()); }
+
+// A reader that skips new types takes a new context for the first one. It skips the events of that context, and needs only the record's
+// place in the order of causes.
+std::uint16_t read_context(wire::reader& in, const type_catalog& types) {
+  const auto id = in.varint();
+  const auto has_id = [id](stored_id known) { return to_number(known) == id; };
+  if (types.newer == newer_data::skip_fields_and_types && std::ranges::none_of(types.contexts, has_id)) return 0;
+  return index_of_context(types, id);
+}
 
 void put_address(wire::writer& out, const address& a, const type_catalog& types) {
   const auto context = to_number(types.contexts.at(a.context));
@@ -328,6 +337,8 @@ template <class Head>
 void read_before_parts(Head& r, wire::reader& in, const type_catalog& types) {
   const auto flags = read_flags(in, conversation_flags);
   r.at.ms = static_cast<std::int64_t>(in.varint());
+  if constexpr (!std::is_same_v<Head, journal_record>)  // event streams show the subject, so it must be the right one
+    if (types.newer == newer_data::skip_fields_and_types) (void)index_of_context(types, wire::reader(in.rest()).varint());
   read_address(in, r.subject, types);
   read_address_or(in, (flags & other_correlation) != 0, r.correlation, r.subject, types);
   read_trace(in, flags, r.trace);

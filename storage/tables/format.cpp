@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "core/base/text/program_name.hpp"
@@ -44,7 +45,7 @@ void check_origin(const snapshot& s, const system_declaration& system) {
   refuse_unfinished_restore(s);
 }
 
-constexpr std::string_view microservices_key = "microservices";  // FROZEN
+constexpr std::string_view microservices_key = "microservices", spare_microservices_key = "spareMicroservices";  // FROZEN
 
 std::vector<std::string> pieces_of(std::string_view text, char separator) {
   std::vector<std::string> all;
@@ -54,6 +55,10 @@ std::vector<std::string> pieces_of(std::string_view text, char separator) {
 }
 
 std::vector<std::string> stored_groups(const snapshot& s) { return pieces_of(s.get(table::meta, microservices_key).value_or(""), ','); }
+
+shard_id stored_untaken(const snapshot& s) {
+  return static_cast<shard_id>(read_number(s, table::meta, spare_microservices_key).value_or(0));
+}
 
 // By context: the first one of its group.
 std::map<std::string, std::string> microservices_by_context(const std::vector<std::string>& groups) {
@@ -68,14 +73,17 @@ void check_split(const snapshot& s, const system_declaration& system) {
   const auto stored = s.get(table::meta, microservices_key);
   throw_format_error(
       (stored ? "this data is split into the microservices " + std::string(*stored) : "this data is not split into microservices") +
-      with_program_name("; set cluster.contexts and cluster.microservices back. A new context must join an existing "
-                        "microservice. Only 'crema restore --microservices' changes the split"));
+      with_program_name("; set cluster.contexts, cluster.microservices and cluster.spareMicroservices back, and list each added "
+                        "microservice in cluster.addedMicroservices. Only 'crema restore --microservices' changes the split"));
 }
 
-// The coordination shard has no aggregates, and its replicas run different versions of the system.
+// A shared shard has no aggregates, and its replicas run different versions of the system.
 void record_declaration(transaction& tx, const system_declaration& system, shard_position in) {
-  if (!system.microservices.empty()) tx.put(table::meta, microservices_key, split_text(system));
-  if (!is_coordination_shard(system, in.shard)) record_schema(tx, system);
+  if (!system.microservices.empty()) {
+    tx.put(table::meta, microservices_key, split_text(system));
+    tx.put(table::meta, spare_microservices_key, number_key(untaken_microservices(system)));
+  }
+  if (!is_shared_shard(system, in)) record_schema(tx, system);
   plan_builds(tx, system);
 }
 
@@ -152,24 +160,43 @@ void put_shard_position(transaction& tx, shard_position in) {
   tx.put(table::meta, "shards", number_key(in.shards));
 }
 
+std::size_t shard_with_latest_declaration(std::span<const store* const> shards) {
+  std::tuple<bool, std::size_t, std::size_t> latest;
+  for (std::size_t shard = 0; shard < shards.size(); ++shard) {
+    const auto now = shards[shard]->read();
+    latest = std::max(latest, {stored_digest(*now) != 0, stored_groups(*now).size(), shard});
+  }
+  return std::get<2>(latest);
+}
+
+std::vector<std::string> contexts_new_to_split(const snapshot& s, const system_declaration& system) {
+  const auto known = microservices_by_context(stored_groups(s));
+  std::vector<std::string> all;
+  for (const auto& c : system.contexts)
+    if (!known.empty() && !c.service && !known.contains(c.stored_name)) all.push_back(c.stored_name);
+  return all;
+}
+
 void split_as_stored(system_declaration& system, const snapshot& s) try {
   auto groups = stored_groups(s);
   if (groups.empty() || s.get(table::meta, "system") != system.name) return;
-  const auto known = microservices_by_context(groups);
-  for (const auto& c : system.contexts)
-    if (!c.service && !known.contains(c.stored_name)) groups.front() += "+" + c.stored_name;
-  split_into_microservices(system, groups);
+  for (const auto& context : contexts_new_to_split(s, system)) groups.front() += "+" + context;
+  split_into_microservices(system, split_with(groups, stored_untaken(s)));
 } catch (const std::invalid_argument& e) {
   throw_format_error(std::string("this version cannot read the stored microservices: ") + e.what());
 }
 
+// Either side may know of microservices that were added after those of the other, unless the shard belongs to one of them.
 bool has_split_changed(const snapshot& s, const system_declaration& system) {
   const auto before = stored_groups(s), now = microservice_groups(system);
-  if (before.size() != now.size()) return true;
+  if (before.size() + stored_untaken(s) != count_ranges(system)) return true;
+  for (std::size_t i = 0; i < std::min(before.size(), now.size()); ++i)
+    if (pieces_of(before[i], '+').front() != pieces_of(now[i], '+').front()) return true;
+  if (is_shared_shard(system, read_shard_position(s)) && stored_digest(s) != 0) return true;
   const auto wanted = microservices_by_context(now);
   return std::ranges::any_of(microservices_by_context(before), [&](const auto& stored) {
     const auto declared = wanted.find(stored.first);
-    return declared != wanted.end() ? declared->second != stored.second : stored.first == stored.second;
+    return declared != wanted.end() && declared->second != stored.second;
   });
 }
 

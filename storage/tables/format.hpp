@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include <crema/declaration.hpp>
 #include "storage/store.hpp"
@@ -36,6 +38,10 @@ type_catalog catalog_of_source(const snapshot& s, const system_declaration& syst
 shard_position read_shard_position(const snapshot& s);
 void put_shard_position(transaction& tx, shard_position in);
 
+/// Shards have the declarations of their own versions, and some have none. Returns the one that knows of the most microservices.
+std::size_t shard_with_latest_declaration(std::span<const store* const> shards);
+/// The stored names of the contexts that the split of these data lacks. Empty if they are not split.
+std::vector<std::string> contexts_new_to_split(const snapshot& s, const system_declaration& system);
 /// Splits the system as these data are, if they are. A context that is new to them joins the first microservice. Throws storage_error.
 void split_as_stored(system_declaration& system, const snapshot& s);
 /// Whether an aggregate of these data would be in another microservice of this system.

@@ -417,7 +417,7 @@ void split_at_random(system_declaration& system, std::uint64_t seed) {
     else
       groups.push_back(c.name);
   }
-  if (groups.size() > 1) split_into_microservices(system, groups);
+  if (groups.size() > 1) split_into_microservices(system, {groups});
 }
 
 run_result run(const workload& s, const run_plan& plan) { return seeded_run(s, plan).go(); }

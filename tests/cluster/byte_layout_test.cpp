@@ -43,7 +43,7 @@ std::string change_of(std::string_view key, std::optional<std::string_view> valu
 }  // namespace
 
 TEST_CASE("layout: given a message between nodes, then it has the documented bytes") {
-  const node_row row{7, "a", "s"};
+  const node_row row{7, "a", "s", true};
   check_bytes(hello{1, "c", "s", "n", "t", connection_purpose::file, 300, 7, "f", 9},
               "01 0163 0173 016e 0174 01 ac02 0700000000000000 0166 09");
   check_bytes(welcome{"n", 7, 9}, "016e 0700000000000000 09");
@@ -51,17 +51,18 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
               "016e 0700000000000000 09 03 01 0161 0162 0163 0164 02");
   check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}, {0, 9}},
               "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163 02 00 09");
-  check_bytes(announcement{"n", row, 300, true}, "016e 0700000000000000 0161 0173 ac02 01 00");
-  check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}, 9}, "016e 0700000000000000 0161 0173 01 02 016d 016e 09");
+  check_bytes(announcement{"n", row, 300, true}, "016e 0700000000000000 0161 0173 01 ac02 01 00 00");
+  check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}, 9}, "016e 0700000000000000 0161 0173 01 01 02 016d 016e 09");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
   check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, 9, 8, {"n"}, 1, "z"}, "0131 02 03 04 05 06 0700000000000000 09 08 01 016e 01 017a");
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
   check_bytes(watermark_message{1, 300}, "01 ac02");
   check_bytes(transfer_probe{1, 2, 3}, "01 02 03");
   check_bytes(probe_reply{7, 1, 2, true}, "0700000000000000 01 02 01");
-  check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 0173 ac02 72616674");
+  check_bytes(stop_notice{300, true}, "ac02 01");
+  check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 0173 01 ac02 72616674");
   check_bytes(shard_metadata{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
-              "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 0173 01 03");
+              "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 0173 01 01 03");
   check_hex(encode(actors::message_batch{1, 2, stored_id{3}, {4, 5}, "m", "s"}), "01 01 02 03 04 05 0173 6d");
   check_hex(encode(actors::batch_receipt{1, 2, stored_id{3}, {4, 5}, 6, "s"}), "02 01 02 03 04 05 06 0173");
   const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
@@ -81,7 +82,7 @@ TEST_CASE("layout: a replica's own metadata has the documented bytes") {
 
 TEST_CASE("layout: given a row that all replicas have, then it has the documented key and bytes") {
   using namespace std::string_view_literals;
-  CHECK(put_node("n", {7, "a", "s"}) == change_of("node.n", "\7\0\0\0\0\0\0\0\1a\1s"sv));
+  CHECK(put_node("n", {7, "a", "s"}) == change_of("node.n", "\7\0\0\0\0\0\0\0\1a\1s\0"sv));
   CHECK(put_chosen_leader("n") == change_of("chosenLeader", "n"));
   CHECK(put_drained("n", true) == change_of("drained.n", "1"));
   CHECK(erase_node("n") == change_of("drained.n", std::nullopt) + change_of("node.n", std::nullopt));

@@ -454,6 +454,7 @@ TEST_CASE(
   CHECK(node->asked.empty());
   const auto answer = std::get<forwarded_response>(decode_forwarded(all.under_way.back().message, types)).answer;
   CHECK_THAT(answer.refused.value().detail, Catch::Contains("another version"));
+  CHECK(completion_of(answer.refused) == completion::unknown);  // a leader of the sender's version may have carried it out
 }
 
 TEST_CASE("command forwarder: bytes that are not a command of this system are rejected and not executed") {

@@ -61,6 +61,20 @@ TEST_CASE("current reads: given several, when the leader says how far the state 
   CHECK(!r.reads.waiting());
 }
 
+TEST_CASE("current reads: a read outlasts its time limit while the leader restarts, and not for long afterwards") {
+  reader r;
+  r.somebody_leads = GENERATE(false, true);
+  r.read();
+  r.advance(5);
+  r.now += std::chrono::minutes(1);
+  r.reads.postpone_expiry(r.now);
+  r.advance(5, answer_after_restart_within - milliseconds(1));
+  CHECK(r.ended.empty());
+  r.advance(5, milliseconds(1));
+  REQUIRE(r.ended.size() == 1);
+  CHECK(r.ended[0]);
+}
+
 TEST_CASE("current reads: a read that began after the request is not served by its response") {
   reader r;
   r.read();

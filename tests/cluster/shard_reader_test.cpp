@@ -68,7 +68,8 @@ struct three_readers {
                                                                   {.sort_rows_max = 10},
                                                                   directory.path / name,
                                                                   time_limit,
-                                                                  [this] { return is_down; }});
+                                                                  [this] { return is_down; },
+                                                                  [this] { return is_restarting; }});
   }
   ~three_readers() {
     for (auto& [name, n] : nodes) n.reader->stop();
@@ -105,7 +106,7 @@ struct three_readers {
   const tests::temporary_directory directory;
   hand_clock time;
   std::string leader = "leader";
-  bool loses = false, holds = false, is_down = false;
+  bool loses = false, holds = false, is_down = false, is_restarting = false;
   std::vector<std::function<void()>> under_way;  // each delivers one held message
   std::map<std::string, node> nodes;
 };
@@ -203,6 +204,18 @@ TEST_CASE("shard reader: a request in flight fails as soon as the microservice i
   t.pass(1);
   CHECK(*asked == "waits");
   t.is_down = true;
+  t.pass(1);
+  CHECK(*asked == "overloaded");
+}
+
+TEST_CASE("shard reader: a request outlasts its time limit while the leader restarts, and not for long afterwards") {
+  three_readers t;
+  t.loses = t.is_restarting = true;
+  const auto asked = t.fetch(1);
+  t.pass(60'000);
+  t.is_restarting = false;
+  t.pass(999);
+  CHECK(*asked == "waits");
   t.pass(1);
   CHECK(*asked == "overloaded");
 }

@@ -16,13 +16,13 @@ REASONS = {400: "Bad Request", 404: "Not Found", 405: "Method Not Allowed", 409:
 LEAKS = re.compile(r"(/work|/usr|/home|/tmp|\.cpp|\.hpp|std::|boost|caf::|0x[0-9a-f]{6}|[Ss]tack ?trace|terminate called)")
 
 
-def is_problem(answer, status, path=None):
+def is_problem(answer, status, path=None, outcome="not-done"):
     assert answer.status_code == status, answer.text
     assert answer.headers["Content-Type"].split(";")[0].strip() == "application/problem+json"
     body = answer.json()
     assert MEMBERS <= body.keys()
     assert body["status"] == status
-    assert body.get("outcome") == (None if answer.request.method in ("GET", "HEAD") else "not-done")
+    assert body.get("outcome") == (None if answer.request.method in ("GET", "HEAD") else outcome)
     assert REASONS[status] in body["error"] or (status == 413 and "Too Large" in body["error"])
     assert re.fullmatch(r"[0-9a-f]{32}", body["traceId"])
     assert body["traceId"] in answer.headers["traceparent"]
@@ -182,7 +182,7 @@ def test_a_target_too_long_is_414(make_node):
 def test_one_key_for_two_bodies_is_422(node, phone):
     key = {"Idempotency-Key": f"two-bodies-{phone}"}
     assert node.post("/orders", json=order_body(phone), headers=key).status_code == 201
-    is_problem(node.post("/orders", json=order_body(phone, qty=3), headers=key), 422)
+    is_problem(node.post("/orders", json=order_body(phone, qty=3), headers=key), 422, outcome="unknown")
 
 
 def nothing_remains(node):

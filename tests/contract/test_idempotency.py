@@ -23,6 +23,20 @@ def test_the_same_key_and_body_give_the_first_answer_again(node, phone):
     assert len(found) == 1
 
 
+@pytest.mark.parametrize("status, body, media", [(400, b"", "json"), (400, b'{"phoneNu', "json"), (422, b"{}", "json"), (415, b"{}", "xml"),
+                                                 (413, b" " * 70_000, "json")], ids=["empty", "cut", "invalid", "media", "large"])
+def test_a_damaged_retry_is_not_told_that_nothing_was_done(node, phone, status, body, media):
+    assert node.post("/orders", json=order_body(phone), headers=key(phone)).status_code == 201
+    for headers, outcome in ((key(phone), "unknown"), ({}, "not-done")):
+        refused = node.post("/orders", data=body, headers={"Content-Type": f"application/{media}", **headers})
+        assert (refused.status_code, refused.json()["outcome"]) == (status, outcome)
+
+
+def test_a_refusal_under_an_unused_key_says_that_nothing_was_done(node, phone):
+    refused = node.patch(f"/orders/{place(node, phone)}", json={"status": "OrderCanceled"}, headers={"If-Match": '"999"', **key(phone)})
+    assert (refused.status_code, refused.json()["outcome"]) == (412, "not-done")
+
+
 def test_another_key_is_another_order(node, phone):
     first = node.post("/orders", json=order_body(phone), headers=key(phone, "a"))
     second = node.post("/orders", json=order_body(phone), headers=key(phone, "b"))

@@ -3,6 +3,8 @@
 import http.server
 import json
 import os
+import re
+import shutil
 import socket
 import ssl
 import subprocess
@@ -13,7 +15,7 @@ import requests
 
 import extract
 from certificates import make_certificate
-from crema import ANSWER_DEADLINE_S, REPOSITORY, free_port, order_body, place, set_status, wait_until
+from crema import ANSWER_DEADLINE_S, REPOSITORY, free_port, order_body, place, set_status, total, wait_until
 from people import People
 
 PAGE = REPOSITORY / "docs" / "operate" / "proxies.md"
@@ -191,3 +193,44 @@ def test_the_clusters_balancer_retries_a_keyed_write_whose_body_follows_its_head
             balancer.wait()
             nodes.shutdown()
     assert bodies == [b"{}", b"{}"]
+
+
+@pytest.mark.skipif(not shutil.which("micromamba"), reason="tests/tools/install-caddy.sh needs micromamba")
+@pytest.mark.parametrize("buffers, status, outcome", [(True, 201, None), (False, 400, "unknown")], ids=["as-told", "without-buffers"])
+def test_caddy_retries_a_chunked_order_whose_response_was_lost(make_node, tmp_path, buffers, status, outcome):
+    subprocess.run([REPOSITORY / "tests" / "tools" / "install-caddy.sh"], check=True)
+    node = make_node(INSECURE)
+    attempts = []
+
+    class LosesFirstResponse(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            while "Transfer-Encoding" in self.headers and (chunk := self.rfile.read(int(self.rfile.readline(), 16) + 2)[:-2]):
+                body += chunk
+            attempts.append(node.post("/orders", data=body, headers={name: self.headers[name] for name in ("Content-Type", "Idempotency-Key")}))
+            if len(attempts) > 1:
+                self.send_response(attempts[-1].status_code)
+                self.end_headers()
+                self.wfile.write(attempts[-1].content)
+
+    port = free_port()
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), LosesFirstResponse) as between:
+        threading.Thread(target=between.serve_forever, daemon=True).start()
+        text = of_page("/etc/caddy/Caddyfile").replace("shop.example", f"http://127.0.0.1:{port}").replace(":8080", f":{between.server_port}")
+        (tmp_path / "Caddyfile").write_text("{\nadmin off\n}\n" + (text if buffers else re.sub("request_buffers.*", "", text)))
+        caddy = subprocess.Popen([REPOSITORY / "build" / "caddy" / "bin" / "caddy", "run"], cwd=tmp_path, env={"HOME": str(tmp_path)})
+
+        def listens():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+
+        try:
+            wait_until(listens, what="Caddy listens")
+            answer = requests.post(f"http://127.0.0.1:{port}/orders", data=iter([json.dumps(order_body()).encode()]), timeout=ANSWER_DEADLINE_S,
+                                   headers={"Content-Type": "application/json", "Idempotency-Key": "k"})
+        finally:
+            caddy.kill()
+            caddy.wait()
+            between.shutdown()
+    assert (answer.status_code, answer.json().get("outcome")) == (status, outcome)
+    assert (len(attempts), total(node, "orders")) == (2, 1)

@@ -52,7 +52,7 @@ def under_load(directory, *arguments, until=r" [1-9]\d* accepted,"):
 
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("name, measurements", [pytest.param(name, count, id=name) for name, count in
-                                                {"breaker": None, "scale": 4, "rolling": 1, "down": 3, "zombie": 1, "supervisor": 8}.items()])
+                                                {"breaker": None, "scale": 4, "rolling": 2, "down": 3, "zombie": 1, "supervisor": 8}.items()])
 def test_passes(tmp_path, name, measurements, system):
     ignored = {"CREMA_PAYMENT__PROVIDER": "invalid", "http_proxy": "http://127.0.0.1:1", "no_proxy": ""}
     done = run("drill", name, system, "--seconds", SECONDS, env={**os.environ, **ignored, "TMPDIR": str(tmp_path)}, timeout=300)
@@ -73,7 +73,7 @@ def test_passes(tmp_path, name, measurements, system):
         assert f"pause for up to {overload['pauseMsMax']} ms" in done.stdout and overload.get("originalLoad", "") in done.stdout
     partner = DEFINITIONS[system].get("followUp", DEFINITIONS[system])["partner"]
     if name == "scale":
-        assert re.findall(r"Adding the node \S+ to the microservice (\S+)", done.stdout) == [partner] * 2
+        assert re.findall(r"Adding the node \S+ to the microservice (\S+)", done.stdout) == [partner] * 4
     if name == "supervisor":
         restart, escalation = "restarts it after", "has exceeded"
         assert re.findall(f"(\\S+) ended: (\\S+) ({restart}|{escalation})", done.stdout.replace(f"{partner}/", "")) == [
@@ -142,8 +142,8 @@ def test_a_killed_microservice_has_no_process_and_the_command_line_names_it(tmp_
         assert sorted(running) == ["customercenter", "drink", "none", "order", "payment"]
         url, token = management_api(tmp_path)
         status = run("cluster", "status", "--url", url, "--token", token).stdout
-        assert re.findall(r"^(\w+) +(UP|DOWN) +\1 +(\d) +\1$", status, re.MULTILINE) == [
-            ("customercenter", "UP", "1"), ("drink", "UP", "2"), ("order", "UP", "3"), ("payment", "UP", "4"), ("sale", "DOWN", "5")], status
+        assert re.findall(r"^(\w+) +(UP|DOWN) +\1 +(\d+), \d+, \d+ +\1$", status, re.MULTILINE) == [
+            ("customercenter", "UP", "1"), ("drink", "UP", "4"), ("order", "UP", "7"), ("payment", "UP", "10"), ("sale", "DOWN", "13")], status
         assert re.search("^node +microservice +role", status, re.MULTILINE) and re.search("^drink +drink +leads", status, re.MULTILINE)
         health = run("health", "--url", url, "--token", token).stdout
         assert health.startswith("DEGRADED\n\nsale is down  (critical, since "), health

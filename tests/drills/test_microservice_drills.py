@@ -1,7 +1,9 @@
 """The cafeteria as five processes and a gateway: what the loss of each one costs, and a restore into microservices and back."""
 
+import concurrent.futures
 import json
 import threading
+import time
 
 import pytest
 import requests
@@ -12,6 +14,7 @@ from erasure import forget
 from microservices import Microservices
 from pending_order import SETTINGS as PATIENT
 from pending_order import STOCK, holds, pending_order, stock
+from siege import Siege
 
 
 @pytest.fixture
@@ -201,11 +204,93 @@ def test_a_microservice_with_replicas_is_restarted_and_no_request_fails(make_sys
     wait_until(lambda: is_settled(system.gateway), 30, "the books")
 
 
+@pytest.mark.parametrize("name", ["order", "payment", "sale", "drink", "customercenter"])
+def test_siege_notices_no_restart_of_a_single_node(make_system, tmp_path, name):
+    system = make_system(settings={"runtime.requestTimeoutMs": 15_000}).start()  # on a busy machine, a start can take five seconds
+    door = system.gateway
+    siege = Siege(tmp_path, f"http://127.0.0.1:{door.port}/orders", order_body(), concurrent=100, seconds=15).start()
+    wait_until(lambda: total(door, "orders") > 0, what="the first orders")
+    system.nodes[name].restart()
+    system.wait_until_whole()
+    assert siege.running()
+    figures = siege.result()
+    assert figures["failed_transactions"] == 0 and figures["availability"] == 100.0
+    wait_until(lambda: is_settled(door), 60, "the books")
+    assert 0 <= total(door, "orders") - figures["transactions"] <= 100  # siege does not count the requests that are open at its end
+
+
+def test_a_slow_restart_is_awaited_beyond_the_time_limits_of_asks_and_reads(make_system):
+    system = make_system(settings={"runtime.requestTimeoutMs": 30_000, "http.drainDelayMs": 0}).start()
+    door = system.gateway
+    place(door)
+    system.nodes["sale"].stop()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        order = pool.submit(requests.post, f"http://127.0.0.1:{door.port}/orders", json=order_body(), timeout=60)
+        reads = [pool.submit(requests.get, f"http://127.0.0.1:{door.port}{path}", timeout=60) for path in ("/sales", "/sales/1")]
+        assert not concurrent.futures.wait([order, *reads], timeout=3.5).done
+        system.nodes["sale"].start()
+        assert [asked.result().status_code for asked in (order, *reads)] == [201, 200, 200]
+    assert (total(door, "orders"), total(door, "payments")) == (2, 2)
+
+    system.nodes["sale"].kill9()  # its earlier notice must not count
+    assert "microservice 'sale' does not answer" in door.post("/orders", json=order_body()).json()["detail"]
+
+
+def test_a_node_that_stays_stopped_is_awaited_only_for_the_request_timeout(make_system):
+    system = make_system(settings={"runtime.requestTimeoutMs": 2000}).start()
+    door = system.gateway
+    place(door)
+    system.nodes["payment"].stop()
+    assert door.post("/orders", json=order_body()).status_code in (503, 504)
+    wait_until(lambda: "microservice 'payment' does not answer" in door.post("/orders", json=order_body()).text, what="a refusal")
+    began = time.monotonic()
+    assert (door.post("/orders", json=order_body()).status_code, door.get("/payments/1").status_code) == (503, 503)
+    assert time.monotonic() - began < 1
+    assert total(door, "orders") == 1
+
+
+def test_a_microservice_grows_to_three_nodes_and_shrinks_and_no_request_fails(make_system):
+    system = make_system(groups=[["order", "sale", "drink", "customercenter"]], settings={"cluster.removeAfterMs": 3_600_000},
+                         has_default_shards=True)
+    for node in system.nodes.values():
+        node.settings["cluster.join"] += "," + node.settings["cluster.listen"]
+    door, answers, over = system.start().gateway, [], threading.Event()
+    added = [system.define(f"payment-{number}", "payment") for number in (2, 3)]
+
+    def order():
+        while not over.is_set():
+            answers.append(requests.post(door.base + "/orders", json=order_body(f"010{len(answers):08}"), timeout=30))
+
+    def payment():
+        status = system.status(door)
+        [own] = [m for m in status["microservices"] if m["name"] == "payment"]
+        return len(own["nodes"]), len({status["shards"][shard]["leader"] for shard in own["shards"]})
+
+    client = threading.Thread(target=order)
+    client.start()
+    try:
+        for _ in range(2):  # the second time, they have the data of the first
+            for node in added:
+                node.launch()
+            wait_until(lambda: payment() == (3, 3), 60, "each node leads a shard")
+            for node in added:
+                node.terminate()
+            assert [node.wait_for_exit() for node in added] == [0, 0]
+            wait_until(lambda: payment() == (1, 1), 30, "the cluster has forgotten them")
+    finally:
+        over.set()
+        client.join()
+    assert [answer.text for answer in answers if answer.status_code != 201] == []
+    wait_until(lambda: is_settled(door), 30, "the books")
+    assert total(door, "payments") == len(answers)
+
+
 def test_a_restore_turns_one_process_into_microservices_and_back(make_system, make_node, tmp_path):
     whole = make_node()
     numbers = [place(whole) for _ in range(5)]
     back_up(whole, tmp_path / "of-whole")
-    restored = run("restore", tmp_path / "of-whole", "--data", tmp_path / "restored", "--microservices", "each")
+    restored = run("restore", tmp_path / "of-whole", "--data", tmp_path / "restored", "--microservices", "each", "--shards", 1,
+                   "--set", "cluster.spareMicroservices=0")
     assert restored.returncode == 0, restored.stderr
 
     system = make_system()
@@ -247,7 +332,8 @@ def test_a_person_is_erased_in_all_microservices(make_system, phone):
     (["--contexts", "kakaotalk"], "is an external service"),
     (["--contexts", "order", "--set", "cluster.microservices=order+sale,payment+sale"], "'sale' is named twice"),
     (["--contexts", "none", "--set", "cluster.microservices=order+payment+sale+drink+customercenter"], "all contexts would be in one"),
-    (["--contexts", "order", "--set", "cluster.shards=13"], "can have 12 at most"),
+    (["--contexts", "order", "--set", "cluster.shards=11"], "can have 10 at most"),
+    (["--contexts", "order", "--set", "cluster.addedMicroservices=drink,sale"], "more than cluster.spareMicroservices allows"),
     (["--set", "cluster.microservices=order+sale"], "cluster.contexts is not"),
 ])
 def test_a_wrong_split_is_refused_with_its_fix(tmp_path, settings, says):

@@ -394,6 +394,32 @@ func TestOneMicroserviceIsScaledOrDeployedAlone(t *testing.T) {
 	}
 }
 
+func TestEachMicroserviceHasItsOwnAutoscaler(t *testing.T) {
+	found := map[string][2]int32{}
+	for _, s := range microservicesWith(t, "{autoscaling: {enabled: true}, microservices: {drink: {nodesMax: 2}, sale: {nodesMax: 1}}}").scalers {
+		found[s.Spec.ScaleTargetRef.Name] = [2]int32{*s.Spec.MinReplicas, s.Spec.MaxReplicas}
+	}
+	// payment has a node for each shard already.
+	expected := map[string][2]int32{"shop-gateway": {1, 5}, "shop-order": {1, 3}, "shop-drink": {1, 2}, "shop-customercenter": {1, 3}}
+	if !reflect.DeepEqual(found, expected) {
+		t.Errorf("expected %v, but found %v", expected, found)
+	}
+}
+
+func TestAnAddedMicroserviceRestartsNoOther(t *testing.T) {
+	before := microservicesWith(t, "{spareMicroservices: 2}")
+	after := microservicesWith(t, "{spareMicroservices: 2, microservices: {tea: {spare: 1, with: [pot]}, cake: {spare: 2}}}")
+	settings := strings.Join(strings.Fields(after.settings["shop"].Data["settings.json"]), "")
+	if !strings.Contains(settings, `"cluster.addedMicroservices":["tea+pot","cake"]`) || strings.Contains(settings, `"cluster.microservices"`) {
+		t.Errorf("the settings are %s", settings)
+	}
+	for name, set := range before.sets {
+		if !reflect.DeepEqual(set, after.sets[name]) {
+			t.Errorf("%s has changed", name)
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	for _, refused := range []struct{ example, values, sentence string }{
 		{"node", "settings: {security.insecure: false}", "it cannot tell who they are"},
@@ -412,10 +438,12 @@ func TestRefusals(t *testing.T) {
 		{"cluster", "settings: {cluster.shards: 3}", "use the value shards"},
 		{"cluster", "settings: {cluster.contexts: drink}", "use the value microservices"},
 		{"microservices", "cluster: {secret: ''}", "Several nodes know each other by certificates"},
-		{"microservices", "shards: 13", "each of 5 microservices can have 12 at most"},
-		{"microservices", "microservices: {drink: {extraNodes: 1}}", "extraNodes must be less than nodes"},
+		{"microservices", "shards: 11", "each of 6 microservices, including the spare ones, can have 10 at most"},
+		{"microservices", "{microservices: {drink: {extraNodes: 1}}, settings: {cluster.replicas: 1}}", "extraNodes must be less than nodes"},
 		{"microservices", "microservices: {drink: {nodes: 2}}", "nodes must be one of the following"},
-		{"microservices", "autoscaling: {enabled: true}", "does not scale microservices"},
+		{"microservices", "{autoscaling: {enabled: true}, microservices: {drink: {nodesMax: 4}}}", "microservices.drink.nodesMax is 4, but shards is 3"},
+		{"microservices", "microservices: {tea: {spare: 2}}", "No microservice has spare: 1"},
+		{"microservices", "microservices: {tea: {spare: 1}, cake: {spare: 2}}", "spareMicroservices is 1"},
 		{"cluster", "extraNodes: 3", "extraNodes must be less than nodes"},
 	} {
 		values, err := chartutil.ReadValues([]byte(refused.values))

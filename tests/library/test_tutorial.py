@@ -18,7 +18,7 @@ EXAMPLE = REPOSITORY / "examples" / "tickets"
 
 def files_in(directory):
     names = (path.relative_to(directory) for path in directory.rglob("*") if path.is_file())
-    return {str(name): (directory / name).read_text() for name in names if name.parts[0] not in ("build", "data", "cluster")}
+    return {str(name): (directory / name).read_text() for name in names if name.parts[0] not in ("build", "data")}
 
 
 def test_the_example_is_what_the_tutorial_ends_with(repository):

@@ -6,19 +6,8 @@ import signal
 import subprocess
 
 import sandbox
-from crema import BINARY, CAFE, REPOSITORY, STOP_DEADLINE_S, free_port, wait_until
-from terminal import Terminal, typed_in
-
-START_DEADLINE_S = 90  # many nodes on a busy machine
-PORTS = 16  # the café's microservices, their gateway and the sandbox
-
-
-def consecutive_ports():
-    """Returns the first."""
-    while True:
-        first, *_, last = (free_port() for _ in range(PORTS))
-        if last == first + PORTS - 1:
-            return first
+from crema import BINARY, CAFE, REPOSITORY, STOP_DEADLINE_S, wait_until
+from terminal import LAUNCH_DEADLINE_S, Terminal, agrees
 
 
 class Checkout(Terminal):
@@ -26,9 +15,7 @@ class Checkout(Terminal):
 
     def __init__(self, directory):
         super().__init__(directory)
-        http, peers = consecutive_ports(), consecutive_ports()
-        self.ports = {str(usual + i): str(own + i) for usual, own in ((8080, http), (7000, peers)) for i in range(-1, 3)} | {"8090": str(free_port())}
-        self.environment.update(CREMA_HTTP__LISTEN=f"127.0.0.1:{http}", CREMA_URL=f"http://127.0.0.1:{http}")
+        self.environment["CREMA_CLUSTER__LISTEN"] = self.here("127.0.0.1:7000")
         for folder in ("tools", "build/release"):
             (directory / folder).mkdir(parents=True)
         for program in (BINARY, CAFE):
@@ -62,8 +49,10 @@ class Checkout(Terminal):
                                                start_new_session=True))
         if joins:
             return
-        wait_until(lambda: "another terminal" in self.said() or self.nodes[-1].poll() is not None, START_DEADLINE_S, "readiness")
-        assert self.nodes[-1].poll() is None and shown.removesuffix("…") in self.said(), self.said()
+        wait_until(lambda: "another terminal" in self.said() or self.nodes[-1].poll() is not None, LAUNCH_DEADLINE_S, "readiness")
+        assert self.nodes[-1].poll() is None, self.said()
+        if shown:
+            wait_until(lambda: agrees(shown, self.said()), what=f"'{shown}'")
 
     def close(self):
         for node in self.nodes:  # with the nodes of a cluster, and the sandbox

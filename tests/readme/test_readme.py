@@ -3,6 +3,7 @@
 import contextlib
 
 import pytest
+import requests
 
 from checkout import Checkout
 from crema import REPOSITORY
@@ -20,12 +21,14 @@ def test_what_is_typed_prints_what_is_shown(tmp_path):
 
 @pytest.mark.parametrize("start", ["./run.sh --cluster 3", "./run.sh --services"], ids=["cluster", "services"])
 def test_the_first_experiment_prints_its_marks_in_the_other_layouts(tmp_path, start):
-    path, fault, order, _, (trace, tree) = TYPED[:5]
-    marks = [line for line in tree.splitlines() if "! " in line]
+    path, (fault, _), order, _, (trace, tree) = TYPED[:5]
+    marks = [line.replace("fault 1", "fault …") for line in tree.splitlines() if "! " in line]
     assert len(marks) == 3
     with contextlib.closing(Checkout(tmp_path)) as checkout:
-        for command, shown in [(start, ""), path, fault, order]:
+        for command, shown in [(start, ""), path, (fault, "Fault … is active…"), order]:
             checkout.type(command, shown)
+        number = requests.get(checkout.environment["CREMA_URL"] + "/orders", timeout=10).json()["_embedded"]["orders"][0]["_links"]["self"]["href"].rpartition("/")[2]
+        trace = trace.replace("order/1", f"order/{number}")  # each shard has numbers of its own
         # A step also names its node and shard. The last line is no warning that failures may be missing.
         for port in (8080, 8081, 8082):
-            checkout.type(f"{trace} --url http://127.0.0.1:{port}", "\n".join(["…", "|- payment/1 …", *marks, "…", "`- customercenter/1 …"]))
+            checkout.type(f"{trace} --url http://127.0.0.1:{port}", "\n".join(["…", "|- payment/…", *marks, "…", "`- customercenter/…"]))

@@ -3,13 +3,15 @@
 import contextlib
 import os
 import re
+import shlex
 import signal
 
 import pytest
 import requests
 
-from checkout import START_DEADLINE_S, Checkout
+from checkout import Checkout
 from crema import wait_until
+from terminal import LAUNCH_DEADLINE_S
 
 
 @pytest.fixture
@@ -25,15 +27,13 @@ def checkout(tmp_path):
     ("./run.sh --services breakfast", 5),
     ("./run.sh --services preorder", 4),
     ("./run.sh --services cafe --payments stripe", 14),
-    ("tools/run-cluster.sh build/release/crema --services", 5),
-], ids=["groups", "rewards", "hotel", "breakfast", "preorder", "cafe", "own-program"])
+], ids=["groups", "rewards", "hotel", "breakfast", "preorder", "cafe"])
 def test_the_printed_microservices_run_and_the_hint_starts_one_again(checkout, command, count):
-    checkout.serve(command, f"{count} microservices and a gateway")
-    hint = wait_until(lambda: re.search(r"(\S.* --only (\w+)) +# restart", checkout.said()), 10, "the hint")
+    checkout.serve(f"{command} --no-restart", f"…\n{count} microservices and a gateway…\n…")
     printed = {name: (url, int(process), directory) for name, url, process, directory in
-               re.findall(r"^  (\w+) +(http\S+) +process (\d+) +(\S+)$", checkout.said(), re.MULTILINE)}
+               re.findall(r"^  ([\w-]+) +(http\S+) +process (\d+) +(\S+)$", checkout.said(), re.MULTILINE)}
     for name, (url, process, directory) in printed.items():
-        assert directory.endswith(f"/{name}") and int((checkout.directory / directory / "lock").read_text()) == process
+        assert directory.endswith("/services/" + name.replace("-", "_")) and int((checkout.directory / directory / "lock").read_text()) == process
         assert requests.get(f"{url}/actuator/cluster", timeout=10).json()["node"] == name
     gateway = printed.pop("gateway")[0]
     assert gateway == checkout.environment["CREMA_URL"]
@@ -43,13 +43,21 @@ def test_the_printed_microservices_run_and_the_hint_starts_one_again(checkout, c
         return {one["name"]: (one["status"], one["nodes"]) for one in requests.get(f"{gateway}/actuator/cluster", timeout=10).json()["microservices"]}
 
     all_up = {name: ("UP", [name]) for name in printed}
-    wait_until(lambda: states() == all_up, START_DEADLINE_S, "all microservices are up")
-    os.kill(printed[hint[2]][1], signal.SIGKILL)
-    wait_until(lambda: states()[hint[2]][0] == "DOWN", 30, "the microservice is down")
-    checkout.serve(hint[1], "")
-    wait_until(lambda: states() == all_up, START_DEADLINE_S, "the microservice is back")
+    wait_until(lambda: states() == all_up, LAUNCH_DEADLINE_S, "all microservices are up")
+    victim = list(printed)[-1]
+    os.kill(printed[victim][1], signal.SIGKILL)
+    wait_until(lambda: states()[victim][0] == "DOWN", 30, "the microservice is down")
+    hint = f"{command} --no-restart --only {victim}"
+    assert shlex.split(re.search(r"was killed by SIGKILL\. Start it with: (.*)", checkout.said())[1]) == shlex.split(hint)
+    checkout.serve(hint, "")
+    wait_until(lambda: states() == all_up, LAUNCH_DEADLINE_S, "the microservice is back")
 
 
 def test_an_unknown_microservice_is_refused(checkout):
     checkout.run("./run.sh --services --only barista 2>said", "")
-    assert (checkout.directory / "said").read_text() == "--only needs one of the 6 nodes: gateway order payment drink sale customercenter\n"
+    assert (checkout.directory / "said").read_text() == "crema: --only needs one of the 6 nodes: gateway order payment drink sale customercenter\n"
+
+
+def test_another_system_has_its_own_data_and_settings_file(checkout):
+    checkout.serve("./run.sh breakfast --cluster 1", "The data are in data/breakfast/cluster-1, which is new.…\n…")
+    assert "gmfd" in requests.get(checkout.environment["CREMA_URL"] + "/actuator/settings", timeout=10).text

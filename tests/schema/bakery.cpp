@@ -1,5 +1,5 @@
 // A system whose microservices are deployed one by one (test_microservices.py). BAKERY_VERSION chooses "1" or "2". Version 2 adds the field
-// `topping` everywhere and the event `Preheated`, and bakes for 20 minutes instead of 10.
+// `topping` everywhere and the event `Preheated`, and bakes for 20 minutes instead of 10. BAKERY_ADDS names a further context.
 #include <cstdlib>
 
 #include <crema/serve.hpp>
@@ -13,6 +13,8 @@ const bool is_new = [] {
   const char* const set = std::getenv("BAKERY_VERSION");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
   return set != nullptr && std::string_view(set) == "2";
 }();
+
+const char* const added_context = std::getenv("BAKERY_ADDS");  // NOLINT(concurrency-mt-unsafe)
 
 struct recipe {
   std::int64_t minutes = 0;
@@ -38,6 +40,13 @@ struct preheated : event<"Preheated"> {};
 struct baked : event<"Baked", recipe> {};
 
 struct page : row<"page", recipe> {};
+
+struct tour : state<"tour", recipe> {};
+struct deliver : command<"deliver", recipe> {};
+struct delivered : event<"Delivered", recipe> {};
+struct sale : row<"sale", recipe> {};
+
+result<outcome> decide(const tour&, const deliver& c, const given&) { return record_event(compose<delivered>(c)); }
 
 result<outcome> decide(const order&, const place& c, const given& g) {
   if (!g.reply<paid>()) return ask<pay>(recipe{});
@@ -66,6 +75,13 @@ system_declaration bakery() {
   s.view<page>("office", "page", "pages").per_aggregate().on<baked>([](rows<page>& all, const baked& b, const event_meta& m) {
     all.put(m.id, compose<page>(b));
   });
+  if (added_context != nullptr) {
+    s.context<tour>(added_context, "tour", "tours").handles<deliver>().records<delivered>().on_create<deliver>();
+    s.whenever<baked>().tell<deliver>();
+    s.view<sale>(added_context, "sale", "sales").on<placed>([](rows<sale>& all, const placed& p, const event_meta& m) {
+      all.put(m.id, compose<sale>(p));
+    });
+  }
   return std::move(s).build();
 }
 

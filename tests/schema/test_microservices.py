@@ -1,14 +1,17 @@
-"""One microservice of a real program (bakery.cpp) gets a new version, while the others keep the old one."""
+"""One microservice of a real program (bakery.cpp) gets a new version, or is added, while the others keep the old one."""
 
 import contextlib
 import itertools
 import json
+import os
+import shutil
 import threading
 import uuid
 
 import pytest
 
-from crema import BINARY, id_of, wait_until
+from cluster import answered, back_up
+from crema import BINARY, id_of, run, wait_until
 from microservices import Microservices
 
 
@@ -94,3 +97,122 @@ def test_no_request_fails_while_a_microservice_with_replicas_is_deployed(make_sy
         client.join()
     assert [answer.text for answer in answers if not answer.ok] == []
     assert row(door, f"/pages/{order(door)}") == {"minutes": 20}
+
+
+ADDS = {"BAKERY_ADDS": "delivery"}
+IS_ADDED = {"cluster.addedMicroservices": "delivery"}
+
+
+def add_delivery(system):
+    return system.define("delivery", "delivery", IS_ADDED, ADDS).start()
+
+
+def deploy_with_delivery(system, name):
+    node = system.nodes[name]
+    node.stop()
+    node.settings.update(IS_ADDED)
+    node.environment = ADDS
+    return node.start()
+
+
+def tour(node):
+    made = answered(lambda: node.post("/tours", json={"minutes": 5}, headers={"Idempotency-Key": str(uuid.uuid4())}))
+    assert made.status_code == 201, made.text
+    return id_of(made.headers["Location"])
+
+
+def offline(system, *arguments, environment=ADDS):
+    return run(*arguments, binary=system.gateway.binary, env={**os.environ, **environment})
+
+
+def test_a_new_context_is_added_as_a_microservice_while_the_others_run(make_system):
+    system = make_system(has_default_shards=True)
+    door, answers, over = system.gateway, [], threading.Event()
+    first = order(door)
+
+    def use():
+        while not over.is_set():
+            answers.extend([door.post("/orders", json={}), door.get("/loaves")])
+
+    client = threading.Thread(target=use)
+    client.start()
+    try:
+        delivery = add_delivery(system)
+        assert row(delivery, f"/tours/{tour(delivery)}") == {"minutes": 5}
+    finally:
+        over.set()
+        client.join()
+    assert [answer.text for answer in answers if not answer.ok] == []
+    assert row(delivery, f"/sales/{first}") == {"minutes": 0}
+    assert row(door, f"/pages/{order(door)}") == {"minutes": 10} and version_problems(door) == []
+
+    delivery.kill9()
+    wait_until(lambda: "delivery is down" in door.get("/actuator/conditions").text, 30, "a node that does not declare it names it")
+    order(door)
+
+
+def test_messages_for_an_added_microservice_wait_while_it_is_down(make_system):
+    system = make_system(has_default_shards=True)
+    delivery, door, tours = add_delivery(system), system.gateway, set()
+    while not {1, 2, 3} <= tours:  # the first order has one of these numbers, and its message goes to the tour of the same
+        tours.add(tour(delivery))
+    delivery.kill9()
+    deploy_with_delivery(system, "oven")
+    number = order(door)
+    assert row(door, f"/pages/{number}") == {"minutes": 10}
+    delivery.start()
+    wait_until(lambda: row(delivery, f"/tours/{number}") == {"minutes": 10}, 30, "the message")
+    wait_until(lambda: "Recovering" not in delivery.get("/actuator/conditions").text, 30, "all its shards have recovered")
+
+
+def test_an_added_microservice_is_unavailable_until_its_node_runs_and_keeps_its_place(make_system):
+    system = make_system(has_default_shards=True)
+    door = deploy_with_delivery(system, "gateway")
+    wait_until(lambda: "'delivery' is unavailable" in door.post("/tours", json={}).text, 30, "the refusal")
+    order(door)
+    add_delivery(system)
+    number = tour(door)
+
+    other = system.define("bikes", "bikes", {"cluster.addedMicroservices": "bikes"}, {"BAKERY_ADDS": "bikes"}).launch()
+    assert other.wait_for_exit(30) == 1 and "lists 'bikes' in the place of 'delivery'" in other.tail()
+    assert row(door, f"/tours/{number}") == {"minutes": 5}
+
+
+def test_an_added_microservice_is_backed_up_recovered_and_restored(make_system, tmp_path):
+    (tmp_path / "live").mkdir()
+    system = make_system(has_default_shards=True, settings={"backup.url": tmp_path / "live"})
+    door = system.gateway
+    ordered = order(door)
+    delivery = add_delivery(system)
+    number = tour(delivery)
+    back_up(door, tmp_path / "single")
+    verified = offline(system, "verify", "--data", tmp_path / "single")
+    assert verified.returncode == 0, verified.stdout + verified.stderr
+    refused = offline(system, "restore", tmp_path / "single", "--data", tmp_path / "old", environment={})
+    assert refused.returncode == 1 and "there is no context 'delivery'" in refused.stderr
+
+    wait_until(lambda: all("ageMs" in node.get("/actuator/health").json()["components"]["backup"] for node in system.nodes.values()), 30,
+               "all shards have a base backup")
+    delivery.stop()
+    shutil.rmtree(delivery.data)
+    recovered = offline(system, "recover", "--data", delivery.data, "--from", tmp_path / "live", "--shard", "delivery", "--yes")
+    assert recovered.returncode == 0, recovered.stdout + recovered.stderr
+    assert row(delivery.start(), f"/tours/{number}") == {"minutes": 5}
+
+    def restart_all(source):
+        system.end()
+        for name, node in system.nodes.items():
+            shutil.rmtree(node.data)
+            if source and name != "gateway":
+                (source / name).rename(node.data)
+            node.settings.update({**IS_ADDED, "cluster.join": ",".join(n.settings["cluster.listen"] for n in system.nodes.values())})
+            if source:
+                del node.settings["backup.url"]
+            node.environment = ADDS
+        system.start()
+        assert row(door, f"/tours/{number}") == {"minutes": 5} and row(door, f"/pages/{ordered}") == {"minutes": 10}
+
+    restart_all(None)  # from the continuous backup
+    restored = offline(system, "restore", tmp_path / "single", "--data", tmp_path / "restored")
+    assert "cluster.addedMicroservices=delivery --set cluster.spareMicroservices=1" in restored.stdout, restored.stdout + restored.stderr
+    restart_all(tmp_path / "restored")

@@ -150,7 +150,7 @@ def test_two_versions_work_together_and_the_new_one_waits_with_what_is_new(tmp_p
             assert count(node, "Paid") == count(nodes[2], "Paid") == len(paid)
             for path, body in [("/orders", {"refundable": False}), ("/orders", {"price": 1.5}), ("/halls", {})]:
                 said = wait_until(lambda: [a] if "another version" in (a := node.post(path, json=body)).text or a.ok else None, what=path)[0]
-                assert said.status_code == 503 and "Nothing was done" in said.text
+                assert said.status_code == 503 and "when all nodes are upgraded" in said.text
         upgrade(nodes[2])
         for node in nodes:
             assert read(node, order(node, refundable=False, price=1.5), "refundable", "price") == (False, 1.5)

@@ -35,6 +35,7 @@ class outage_run {
     come_to_rest("at the start");
     for (const auto& operation : workload_.opening) ask(operation);
     for (shard_id victim = 0; victim < system_.microservices.size() && found_.none(); ++victim) {
+      restart_on_purpose(victim);
       keep_busy();
       site_->kill_microservice(victim);
       pass_ms(noticed_within_ms);
@@ -51,11 +52,7 @@ class outage_run {
     come_to_rest("at the start");
     for (const auto& operation : workload_.opening) ask(operation);
     keep_busy();
-    for (auto* const m : disks.machines()) {
-      m->starts_at = simulated_cluster::never;
-      simulated_cluster::stop(*m);
-    }
-    pass_until([&] { return std::ranges::none_of(disks.machines(), &simulated_cluster::machine::is_up); });
+    stop(disks.machines());
     disks.take_snapshots();
     site_->heal();
     come_to_rest("after the snapshot");
@@ -106,6 +103,48 @@ class outage_run {
     pass_ms(static_cast<std::int64_t>(random_.below(10)));
   }
 
+  void stop(const std::vector<simulated_cluster::machine*>& machines) {
+    for (auto* const m : machines) {
+      m->starts_at = simulated_cluster::never;
+      simulated_cluster::stop(*m);
+    }
+    pass_until([&] { return std::ranges::none_of(machines, &simulated_cluster::machine::is_up); });
+  }
+
+  // One node of the microservice stops with requests in flight, and more come while it is away.
+  void restart_on_purpose(shard_id victim) {
+    auto& cluster = *site_->cluster();
+    auto* const node = microservice_disks(cluster, system_, victim).machines().front();
+    const auto& name = microservice_name(system_, victim);
+    cluster.calm();
+    std::vector<transport*> others;  // those that a load balancer would choose
+    const auto find_ready_nodes = [&] {
+      others.clear();
+      for (const auto& m : cluster.machines())
+        if (&m != node && m.is_up() && m.member->facade().ready()) others.push_back(m.http.get());
+      return !others.empty();
+    };
+    if (!pass_until(find_ready_nodes)) return found_.add("no other node becomes ready");
+    std::vector<std::pair<client_operation, exchange_ptr>> sent;
+    const auto send_some = [&] {
+      for (int i = 0; i < commands; ++i) {
+        const auto operation = workload_.next(random_, known_);
+        sent.emplace_back(operation, send(operation, others));
+      }
+      pass_ms(static_cast<std::int64_t>(random_.below(10)));
+    };
+    send_some();
+    stop({node});
+    send_some();
+    site_->heal();
+    for (const auto& [operation, x] : sent) {
+      const auto answer = await(operation, x);
+      found_.expect(answer.status < 500, "while '", name, "' restarts, ", http::name_of(operation.verb), " ", operation.path, " gets ",
+                    answer.status, " ", answer.body);
+    }
+    come_to_rest("after the restart of '" + name + "'");
+  }
+
   // If all nodes start anew, only what they have stored can tell. Each has greeted the others since the snapshot.
   void await_refusal(shard_id victim, microservice_disks& disks) {
     if (random_.one_in(2))
@@ -154,18 +193,18 @@ class outage_run {
     return site_->why_not_converged().empty() && std::ranges::all_of(site_->acting(), serves);
   }
 
-  exchange_ptr send(const client_operation& operation) {
+  exchange_ptr send(const client_operation& operation) { return send(operation, site_->facades()); }
+  exchange_ptr send(const client_operation& operation, const std::vector<transport*>& nodes) {
     asked a;
     a.number = ++known_.asked;
     a.verb = operation.verb;
     a.path = operation.path;
     a.body = operation.body;
-    const auto nodes = site_->facades();
     return nodes.at(random_.below(nodes.size()))->send(a.bytes());
   }
 
-  http::response ask(const client_operation& operation) {
-    const auto x = send(operation);
+  http::response ask(const client_operation& operation) { return await(operation, send(operation)); }
+  http::response await(const client_operation& operation, const exchange_ptr& x) {
     for (std::int64_t ms = 0; !x->answer && ms < patience_ms; ++ms) pass_ms(1);
     auto answer = x->answer.value_or(http::response{504});
     if (answer.status == 201) {

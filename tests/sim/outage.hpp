@@ -12,7 +12,8 @@
 
 namespace crema::sim {
 
-/// Kills each microservice in turn, in the middle of requests. After each return, the books must balance.
+/// Restarts a node of each microservice in turn, which must fail no request, and then kills the microservice. Both happen in the middle of
+/// requests. After each return, the books must balance.
 violations run_outage(const workload& s, std::uint64_t seed);
 
 /// The disks of one microservice are reverted to snapshots, or emptied, in the middle of requests. If a partner knows more of it, it must

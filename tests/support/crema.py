@@ -91,6 +91,14 @@ def free_port():
                 continue
 
 
+def consecutive_ports(count=16):
+    """Returns the first. By default, there are enough for the café's microservices, their gateway and the sandbox."""
+    while True:
+        first, *_, last = (free_port() for _ in range(count))
+        if last == first + count - 1:
+            return first
+
+
 def is_privileged():
     """Whether this process may create networks and mounts. Root in an ordinary container may not."""
     return subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True).returncode == 0

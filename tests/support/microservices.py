@@ -4,7 +4,7 @@ import json
 import re
 
 from cluster import Cluster
-from crema import Node, run, wait_until
+from crema import Node, free_port, run, wait_until
 
 
 def contexts_of(system, **options):
@@ -15,9 +15,10 @@ def contexts_of(system, **options):
 
 class Microservices(Cluster):
     """A node for each context, named after it. `groups`: lists of contexts that share one. `scaled`: the number of nodes, by microservice;
-    further ones are called payment-2, payment-3."""
+    further ones are called payment-2, payment-3. Each has one shard and none is spare, unless `has_default_shards`."""
 
-    def __init__(self, directory, system="cafeteria", settings=None, groups=(), scaled=None, binary=None, contexts=None):
+    def __init__(self, directory, system="cafeteria", settings=None, groups=(), scaled=None, binary=None, contexts=None,
+                 has_default_shards=False):
         options = {"binary": binary or Node(directory, system=system).binary}
         grouped = [context for group in groups for context in group]
         runs = {"gateway": ["none"]}
@@ -25,6 +26,8 @@ class Microservices(Cluster):
             runs[group[0]] = group
             runs.update({f"{group[0]}-{n}": group for n in range(2, (scaled or {}).get(group[0], 1) + 1)})
         split = {"cluster.microservices": ",".join(map("+".join, groups))} if groups else {}
+        if not has_default_shards:
+            split.update({"cluster.shards": 1, "cluster.spareMicroservices": 0})
         super().__init__(directory, system, {**split, **(settings or {})}, names=list(runs))
         for name, group in runs.items():
             self.nodes[name].settings["cluster.contexts"] = ",".join(group)
@@ -42,6 +45,16 @@ class Microservices(Cluster):
             self.end()
             raise AssertionError(f"{late}\n{status}\n{said}") from None
         return self
+
+    def define(self, name, contexts, settings=None, environment=None):
+        """A further node, which is not started, and which no node's cluster.join lists."""
+        made = run("certs", self.directory / "certificates", name)
+        assert made.returncode == 0, made.stderr
+        (self.directory / name).mkdir()
+        own = self.settings_of(name, f"127.0.0.1:{free_port()}", [self.gateway.settings["cluster.listen"], self.gateway.settings["cluster.join"]])
+        self.nodes[name] = Node(self.directory / name, {**self.gateway.settings, **own, "cluster.contexts": contexts, **(settings or {})},
+                                system=self.system, binary=self.gateway.binary, environment=environment)
+        return self.nodes[name]
 
     def wait_until_whole(self):
         """Until each node is ready and knows every leader, and each microservice has a vote in the coordination shard."""

@@ -5,7 +5,8 @@
   - A read-only command is repeated until its output matches, because some effects are asynchronous. Other commands run once.
   - `PROGRAM serve` and `./run.sh` run in a separate terminal, and count as started when the node is ready. A command that ends with
     "&" is not waited for. `kill` completes when a node has exited: with code 0, except after -9.
-  - The ports 8080, 8090 and 7000 are replaced with free ports.
+  - `PROGRAM launch` runs there too, until the next start, and counts as started when it has printed what is shown.
+  - The ports from 8080 on, 8090 and those from 7000 on are replaced with free ports.
 """
 
 import json
@@ -17,12 +18,14 @@ import subprocess
 import requests
 
 import extract
-from crema import START_DEADLINE_S, STOP_DEADLINE_S, free_port, wait_until
+from crema import START_DEADLINE_S, STOP_DEADLINE_S, consecutive_ports, free_port, wait_until
 
 SERVES = re.compile(r"(\S+ serve|\./run\.sh)( [^|]*)?")
+LAUNCHES = re.compile(r"\S+ launch .*")
 READS = re.compile(r"curl (?!.*(-X|--json|-d))|grep |\S+ (events|trace|verify|health|cluster status)")
 COMMAND_DEADLINE_S = 400  # a command may be a build
 ANSWER_DEADLINE_S = 20
+LAUNCH_DEADLINE_S = 90  # many nodes on a busy machine
 
 
 def typed_in(page):
@@ -51,10 +54,12 @@ class Terminal:
 
     def __init__(self, directory, environment=os.environ):
         self.directory = directory
-        self.ports = {port: f":{free_port()}" for port in (":8080", ":8090", ":7000")}
+        firsts = {8080: consecutive_ports(), 7000: consecutive_ports()}
+        self.ports = {f":{usual + i}": f":{own + i}" for usual, own in firsts.items() for i in range(3)} | {":8090": f":{free_port()}"}
         self.address = self.here("127.0.0.1:8080")
         self.environment = {**environment, "CREMA_HTTP__LISTEN": self.address, "CREMA_URL": f"http://{self.address}", "HTTPIE_CONFIG_DIR": str(directory)}
         self.nodes = []
+        self.launcher = None
         self.output = directory / "nodes.out"
         # There is no TTY, so HTTPie would wait for a body on stdin. By default, its exit code also ignores HTTP errors.
         (directory / "config.json").write_text(json.dumps({"default_options": ["--ignore-stdin", "--check-status", "--pretty=none"]}))
@@ -69,12 +74,14 @@ class Terminal:
             self.directory /= command.removeprefix("cd ")
         elif command.endswith(" &"):
             self.start(command.removesuffix(" &"))
+        elif LAUNCHES.fullmatch(command):
+            self.launch(command, shown)
         elif SERVES.fullmatch(command):
             self.serve(command, shown)
         else:
             differs = self.read(command, shown) if READS.match(command) else self.run(command, shown)
             assert differs is None, differs
-        if command.startswith("kill "):
+        if command.startswith("kill ") and not self.launcher:
             ended = wait_until(lambda: next((node for node in self.nodes if node.poll() is not None), None), STOP_DEADLINE_S, "the node's end")
             self.nodes.remove(ended)
             assert ended.returncode == (-signal.SIGKILL if "-9" in command else 0), self.said()
@@ -100,7 +107,22 @@ class Terminal:
         with open(self.output, "ab") as out:
             self.nodes.append(subprocess.Popen(["bash", "-c", f"exec {command}"], cwd=self.directory, env=self.environment, stdout=out, stderr=out))
 
+    def launch(self, command, shown):
+        self.stop_launcher()
+        assert not self.nodes, "one node runs already"
+        self.start(f"env CREMA_CLUSTER__LISTEN={self.here('127.0.0.1:7000')} {command}")
+        self.launcher = self.nodes[0]
+        wait_until(lambda: agrees(shown, self.said()) or self.launcher.poll() is not None, LAUNCH_DEADLINE_S, f"'{shown}'")
+        assert self.launcher.poll() is None, self.said()
+
+    def stop_launcher(self):
+        if self.launcher:
+            self.launcher.terminate()
+            assert self.launcher.wait(STOP_DEADLINE_S) == 0, self.said()
+            self.nodes, self.launcher = [], None
+
     def serve(self, command, shown):
+        self.stop_launcher()
         assert not self.nodes, "one node runs already"
         self.start(command)
         wait_until(self.is_ready, START_DEADLINE_S, "readiness")

@@ -68,26 +68,26 @@ def test_faults_stay_off_if_the_user_says_so(setting_of, tmp_path):
     assert setting_of("faults.enabled", "--set", "faults.enabled=false") is False
 
 
-def test_the_hint_starts_a_node_of_a_cluster_as_it_was_started(tmp_path):
-    # The stub node records its arguments, and runs until the hint is printed.
-    crema = """[ "$1" = certs ] && exec mkdir -p "$2"
-echo "$(printf '<%s>' "$@")" >>started
-timeout 20 sh -c 'until grep -q "restart the node" said; do sleep 0.05; done'"""
-    write_scripts(tmp_path, {**STANDS_IN, "build/release/crema": crema, "bin/curl": "", "tools/may-enable-faults.sh": ""})
-    for script in ("run.sh", "tools/run-cluster.sh"):
-        shutil.copy(REPOSITORY / script, tmp_path / script)
+def test_the_start_command_launches_a_node_as_it_was_launched(tmp_path):
+    # The stub launcher records its arguments.
+    crema = f"""case "$*" in *--dry-run*) exec "{BINARY}" "$@" ;; esac\nprintf '%s\\n' "$@" >launched"""
+    write_scripts(tmp_path, {**STANDS_IN, "build/release/crema": crema, "tools/may-enable-faults.sh": ""})
+    shutil.copy(REPOSITORY / "run.sh", tmp_path)
 
-    def type_in(command):
-        subprocess.run(["bash", "-c", command], cwd=tmp_path, env={"PATH": f"{tmp_path}/bin:/usr/bin:/bin"}, check=True, timeout=30)
+    def launched_by(command):
+        subprocess.run(["bash", "-c", command], cwd=tmp_path, env={"PATH": "/usr/bin:/bin"}, stdout=subprocess.DEVNULL, check=True, timeout=30)
+        return (tmp_path / "launched").read_text().splitlines()
 
-    type_in("./run.sh hotel --cluster 3 --data 'my data' --set cluster.shards=5 --set 'cluster.name=a $b' >said")
-    type_in(next(line for line in (tmp_path / "said").read_text().splitlines() if "--only" in line))
-    first, again = [line for line in (tmp_path / "started").read_text().splitlines() if "<--node><n1>" in line]
-    assert again == first and "<cluster.name=a $b>" in again and "<faults.enabled=true>" in again
+    first = launched_by("./run.sh hotel --cluster 3 --data 'my data' --cluster-listen 127.0.0.1:2 --set 'cluster.name=a-b' --set 'alarm.prefix=a $b'")
+    assert first[:3] == ["launch", "--cluster", "3"] and {"my data", "alarm.prefix=a $b", "cluster.listen=127.0.0.1:2", "faults.enabled=true"} <= set(first)
+    [start_command] = [word.partition("=")[2] for word in first if word.startswith("cluster.startCommand=")]
+    assert launched_by(start_command.replace("{node}", "n2")) == [*first[:3], "--only", "n2", *first[3:]]
+    assert not [word for word in launched_by("./run.sh --services --set http.managementToken=t") if "startCommand" in word]
 
 
-@pytest.mark.parametrize("port, arguments", [(8080, []), (8080, ["--cluster", "3"]), (8082, ["--cluster", "3"]), (7001, ["--cluster", "3"])])
-def test_it_says_at_once_who_listens_in_its_place(port, arguments):
+@pytest.mark.parametrize("arguments", [[], ["--cluster", "3"]])
+def test_it_says_at_once_who_listens_in_its_place(arguments):
+    port = 8080
     with socket.socket() as other:
         other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:

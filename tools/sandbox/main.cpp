@@ -22,7 +22,6 @@ int main(int argc, char** argv) {
       ->default_str("10m");
   CLI11_PARSE(app, argc, argv);
 
-  std::signal(SIGHUP, SIG_IGN);  // the owner may have been the leader of the terminal's session
   std::signal(SIGPIPE, SIG_IGN);
   try {
     if (!options.state_path.empty()) options.state_path = std::filesystem::absolute(options.state_path).lexically_normal();

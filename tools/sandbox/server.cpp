@@ -27,6 +27,8 @@ void server::run() {
   sandbox_.is_recording = options_.is_recording;
   accept();
   await_signal();
+  // A closed terminal is like Ctrl-C, except under nohup. If the owner leads the terminal's session, its crash sends SIGHUP, too.
+  if (std::signal(SIGHUP, SIG_IGN) != SIG_IGN && getsid(0) != options_.owner) signals_.add(SIGHUP);
   tick();
   std::cout << "The sandbox runs at http://" << acceptor_.local_endpoint() << std::endl;
   io_.run();

@@ -86,6 +86,7 @@ nav:
           - docs/operate/upgrade.md
           - docs/cluster.md
           - docs/microservices.md
+          - docs/launcher.md
           - docs/conditions.md
           - docs/observe.md
           - /docs/operate/*.md

@@ -24,6 +24,11 @@ interface Options {
 export const missingShardsOf = ({ headers }: Response): readonly number[] =>
   headers.get("Crema-Missing-Shards")?.split(",").map(Number) ?? [];
 
+// The node says "unknown" if it refuses a request before it has looked up its key. A page uses a key for one request only, so the refusal
+// holds for a proxy's earlier copy, too. The exception is a body that has not arrived intact.
+const refusesEveryCopy = (status: number, { outcome, field }: { outcome?: string; field?: string }) =>
+  outcome === "unknown" && status < 500 && (field ? field !== "Idempotency-Key" : status !== 400 && status !== 408);
+
 async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
   const said = (await answer.json().catch(() => undefined)) ?? {};
   const after = Number(answer.headers.get("Retry-After") ?? Number.NaN);
@@ -31,7 +36,8 @@ async function problemOf(answer: Response, method = "GET"): Promise<Problem> {
   const message = said.detail ?? said.title ?? answer.statusText;
   // A gateway may answer with problem documents of its own. The node's own have a path as their type.
   const kind = String(said.type).match(/^(?:\/[^/]+)*\/problems\/([a-z-]+)$/)?.[1];
-  const outcome = kind !== undefined && (said.outcome === "not-done" || method === "GET") ? "not-done" : "unknown";
+  const isRefused = said.outcome === "not-done" || method === "GET" || refusesEveryCopy(answer.status, said);
+  const outcome = kind !== undefined && isRefused ? "not-done" : "unknown";
   return new Problem(answer.status, message, said.field, retryAfterMs, kind, said, outcome, missingShardsOf(answer));
 }
 

@@ -95,6 +95,8 @@ test("only a problem document of the node proves that nothing was done", async (
       "not-done",
     ],
     [{ status: 409, body: { type: "/problems/conflict" } }, "unknown"],
+    [refusal(422, "invalid-field", "unknown"), "not-done"],
+    [refusal(400, "malformed-body", "unknown"), "unknown"],
     [refusal(500, "internal", "unknown"), "unknown"],
     [refusal(503, "outcome-unknown", "unknown"), "unknown"],
     [undefined, "unknown"],

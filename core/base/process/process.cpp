@@ -39,7 +39,28 @@ const char* state_of(phase p) noexcept {
   return "STOPPING=1";
 }
 
-request meaning_of(int signal) noexcept { return signal == SIGHUP ? request::reload : request::end; }
+// Set before any thread is started. False for a service, which has no terminal, and under nohup.
+bool ends_with_terminal = false;
+
+bool has_terminal() noexcept {
+  const int terminal = ::open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  if (terminal < 0) return errno == EMFILE || errno == ENFILE;
+  ::close(terminal);
+  return true;
+}
+
+// Some terminals send SIGHUP shortly before they close.
+bool is_terminal_closing() noexcept {
+  constexpr std::chrono::milliseconds limit{500}, pause{10};
+  for (const auto end = std::chrono::steady_clock::now() + limit; has_terminal(); std::this_thread::sleep_for(pause))
+    if (std::chrono::steady_clock::now() >= end) return false;
+  return true;
+}
+
+// SIGHUP asks for a reload, unless it says that the terminal was closed.
+request meaning_of(int signal) noexcept {
+  return signal == SIGHUP && !(ends_with_terminal && is_terminal_closing()) ? request::reload : request::end;
+}
 
 }  // namespace
 
@@ -145,6 +166,9 @@ blocked_signals::blocked_signals() noexcept {
 blocked_signals::~blocked_signals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
 
 signals::signals() {
+  struct sigaction inherited {};
+  ::sigaction(SIGHUP, nullptr, &inherited);
+  ends_with_terminal = inherited.sa_handler != SIG_IGN && has_terminal();
   sigemptyset(&set_);
   for (const int s : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set_, s);
   pthread_sigmask(SIG_BLOCK, &set_, nullptr);

@@ -15,15 +15,21 @@ nodes: 1
 # Additional nodes; must be fewer than `nodes`. Changing this does not restart the others. Use this instead of `kubectl scale`.
 extraNodes: 0
 
-# The number of shards in a cluster: 24 serve 3 to 12 nodes. Only a restore changes the number later. A standalone node ignores this value.
-shards: 24
+# The number of shards. 0 gives 24 to a cluster, which serve 3 to 12 nodes, and 3 to each microservice. Only a restore changes the number
+# later. A standalone node ignores this value.
+shards: 0
 
 # One StatefulSet for each microservice, by its name. List every context, as a name or in `with`. `nodes` and `extraNodes` above then
 # count the gateways, and `shards` applies to each microservice.
 #   order: {with: [sale]}                    further contexts of this microservice
-#   payment: {nodes: 3, extraNodes: 1}       as above; default: 1 and 0
+#   payment: {nodes: 3, extraNodes: 1}       as above, but with any number of additional nodes; default: 1 and 0
+#   payment: {nodesMax: 2}                   the limit of its autoscaler; default: one node for each shard
 #   drink: {imageTag: 0.1.1}                 default: image.tag
+#   loyalty: {spare: 1}                      it was added to the running system, and has taken the first spare microservice
 microservices: {}
+
+# How many microservices can be added later. Only a restore changes this number.
+spareMicroservices: 1
 
 # Settings by their names, as `crema config explain` prints them:
 #   payment.bulkhead.callTimeoutMs: 610
@@ -85,6 +91,7 @@ serviceMonitor:
   labels: {}
 
 # An added node takes over the leadership of a shard. Needs an adapter that serves crema_cluster_load as a custom metric.
+# Each microservice gets an autoscaler of its own, and `nodesMax` then applies to the gateways.
 autoscaling:
   enabled: false
   nodesMax: 5

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from cluster import Cluster, answered
-from crema import BINARY, Node, make_random, wait_until
+from crema import BINARY, Node, free_port, make_random, run, wait_until
 from layouts import in_layout
 
 
@@ -141,3 +141,24 @@ def test_a_key_finds_a_stock_on_another_node(cluster):
             assert answered(lambda: node.post(f"/stocks/key/P%2F{product}/count", json={"onHand": count})).json()["onHand"] == count
         assert node.get("/stocks/key/Q").status_code == 404
     assert on_hand(nodes[0]) == 14
+
+
+def test_the_program_has_cremas_commands_and_runs_its_own_code_under_the_launcher(tmp_path):
+    program, output = BINARY.with_name("scanner"), tmp_path / "output"
+    addresses = ["--listen", f"127.0.0.1:{free_port()}", "--cluster-listen", f"127.0.0.1:{free_port()}"]
+    with open(output, "wb") as out:
+        launcher = subprocess.Popen([program, "launch", "--cluster", "1", "--no-restart", *addresses], cwd=tmp_path, stdin=subprocess.PIPE, stdout=out, stderr=out)
+    try:
+        wait_until(lambda: "serves one system" in output.read_text(), 30, "the start")
+        launcher.stdin.write(b"s1 A-17 5\n")
+        launcher.stdin.flush()
+        wait_until(lambda: re.search(r"^n1 +\| label: 5 of A-17$", output.read_text(), re.MULTILINE), 30, "the label")
+        assert run("backup", tmp_path / "backup", "--url", f"http://{addresses[1]}", binary=program).returncode == 0
+        launcher.stdin.close()
+        assert launcher.wait(30) == 0
+    finally:
+        launcher.kill()
+    assert run("restore", tmp_path / "backup", "--data", tmp_path / "restored", binary=program).returncode == 0
+    assert run("verify", "--data", tmp_path / "restored", binary=program).returncode == 0
+    wrong = run("serve", "--set", "log.levl=debug", binary=program)
+    assert wrong.returncode == 2 and wrong.stderr.startswith("scanner: ")

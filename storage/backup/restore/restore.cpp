@@ -264,8 +264,11 @@ class conversion {
 
   conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
       : from_(checked_and_cut(from, system)), system_(system), upto_(upto), job_(job) {
-    const auto last = from.back()->read();  // the first may be the coordination shard, which has no schema
-    change_ = {static_cast<shard_id>(from.size()), shards, has_placement_changed(*last, system) || has_split_changed(*last, system)};
+    const auto is_rearranged = [&](const store* s) {
+      const auto now = s->read();
+      return has_placement_changed(*now, system) || has_split_changed(*now, system);
+    };
+    change_ = {static_cast<shard_id>(from.size()), shards, std::ranges::any_of(from, is_rearranged)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) {
       histories_.emplace_back(*s);
@@ -487,7 +490,7 @@ void require_nothing_to_change(const data_source& from, const system_declaration
     const auto now = s->read();
     if (!is_backup(*now)) throw needs_replay("this is a node's data directory, not a backup");
     if (has_split_changed(*now, system)) throw needs_replay("the split into microservices changes");
-    if (!is_coordination_shard(system, read_shard_position(*now).shard) && stored_digest(*now) != declaration_digest(system))
+    if (!is_shared_shard(system, read_shard_position(*now)) && stored_digest(*now) != declaration_digest(system))
       throw needs_replay("the backup is from another version of the system");
     if (being_created(*now) || !unfinished_builds(*now).empty()) throw needs_replay("a view or an index was being built");
   }

@@ -7,6 +7,7 @@
 #include "actors/supervision/services.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/tls/certificate_expiries.hpp"
+#include "core/declaration/microservices.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/tables/stored_schema.hpp"
@@ -101,6 +102,7 @@ cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
   p.cluster.node = m.name;
   p.cluster.shards = plan_.shards;
   p.cluster.replicas = plan_.replicas;
+  p.cluster.spare_microservices = untaken_microservices(*plan_.system);
   if (!plan_.microservices.empty()) p.cluster.microservice = plan_.microservices.at(m.index);
   p.cluster.peer_connections.listen = address_of_node(m.index);
   p.cluster.peer_connections.expiries = std::make_shared<tls::certificate_expiries>(*m.metrics);
@@ -274,7 +276,8 @@ std::string simulated_cluster::why_not_converged(shard_id shard) {
   if (leading == nullptr) return "nobody leads";
   const auto view = leading->member->host(shard).view();
   if (view.nodes.size() != machines_.size()) return "its leader does not know all nodes";
-  const auto placed = cluster::placement_of(*plan_.system, {shard, plan_.shards}, plan_.replicas).among(view.nodes, view.drained);
+  const auto placed = cluster::placement_of(*plan_.system, {shard, plan_.shards}, plan_.replicas, untaken_microservices(*plan_.system))
+                          .among(view.nodes, view.drained);
   if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);

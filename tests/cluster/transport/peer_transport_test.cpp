@@ -53,6 +53,17 @@ TEST_CASE("transport: peers detect a stopped node, and reconnect to its new addr
   CHECK(n2->messages(1) == std::vector<arrived_message>{{"n1", 1, "again"}});
 }
 
+TEST_CASE("transport: a node whose name still resolves to its previous address is dialled where it has called from") {
+  connected_node n1("n1"), n2("n2");
+  const auto address = n2.on.address();
+  n1.dial("n2", "127.1.2" + address.substr(address.rfind(':')));  // only the resolver reads this, as 127.1.0.2
+  REQUIRE(n1.fails("n2", "refused"));
+  n2.dial("n1", n1.on.address());
+  REQUIRE(n1.up("n2"));
+  REQUIRE(n1.on.send("n2", 1, "again"));
+  CHECK(n2.messages(1) == std::vector<arrived_message>{{"n1", 1, "again"}});
+}
+
 TEST_CASE("transport: a removed peer gets no more messages, and does not count as lost") {
   connected_node n1("n1"), n2("n2");
   n1.dial("n2", n2.on.address());

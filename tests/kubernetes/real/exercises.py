@@ -1,8 +1,9 @@
 """Follows docs/operate/kubernetes.md on a real Kubernetes cluster. Each exercise continues from the previous one. run.sh runs them.
 
-The commands come from that page. Not tested: NetworkPolicy, which this network does not enforce, and the autoscaler, which gets no metric.
+The commands come from that page. Not tested: NetworkPolicy, which this network does not enforce, and the autoscalers' metric.
 """
 
+import concurrent.futures
 import json
 import pathlib
 import re
@@ -137,6 +138,31 @@ def test_logs_stay(terminal):
     assert "shutdown requested" in terminal.type(block("Persistent logs"))
 
 
+def test_an_autoscaler_grows_and_shrinks_one_microservice_and_no_request_fails(terminal):
+    terminal.type("helm uninstall crema --wait || true; kubectl delete pvc,secret --all; rm -rf peers")
+    terminal.type(block("Microservices").replace("helm install", "helm install --set resources.requests.cpu=50m"))  # ten pods on two cores
+    terminal.type("kubectl get statefulset -o name | xargs -n1 kubectl rollout status --timeout=180s")
+    terminal.type(block("Scale one microservice"))
+    grow, shrink = block("Scale one microservice", 1).splitlines()
+
+    def sale():
+        """Its nodes, and the leaders of its shards."""
+        status = json.loads(terminal.type("kubectl exec crema-gateway-0 -- crema cluster status --json || true"))
+        [own] = [m for m in status["microservices"] if m["name"] == "sale"]
+        return len(own["nodes"]), len({status["shards"][shard]["leader"] for shard in own["shards"]})
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        siege = pool.submit(terminal.siege, "-c10", "-d0.1", "-t120S")
+        wait_until(lambda: re.search(r"orders [1-9]", terminal.type("kubectl exec crema-gateway-0 -- crema books || true")), READY_S,
+                   "the first orders", pause_s=1)
+        terminal.type(grow)
+        wait_until(lambda: sale() == (3, 3), READY_S, "each of three pods leads a shard", pause_s=1)
+        terminal.type(shrink)
+        wait_until(lambda: sale() == (1, 1), READY_S, "the added pods have left", pause_s=1)
+        assert not siege.done(), "the load was over before the scaling"
+        assert siege.result()["failed_transactions"] == 0 and siege.result()["availability"] == 100.0
+
+
 def test_a_node_that_was_scaled_away_is_forgotten(terminal):
     """Enables all chart features, except those that need more machines or the Prometheus operator."""
     terminal.type("helm uninstall crema --wait; kubectl delete pvc,secret --all; rm -rf peers access")
@@ -151,6 +177,24 @@ def test_a_node_that_was_scaled_away_is_forgotten(terminal):
     terminal.type(back)
     wait_until(lambda: "crema-3 " not in terminal.type(block("Public access", 1)), 3 * READY_S, "the cluster forgets crema-3", pause_s=1)
     terminal.type("helm uninstall crema --wait; kubectl delete pvc --all")
+
+
+def test_a_microservice_with_one_pod_is_redeployed_and_no_request_fails(terminal):
+    terminal.type("helm uninstall crema --wait || true; kubectl delete pvc,secret --all; rm -rf peers")
+    terminal.type(block("Microservices"))
+    terminal.type("kubectl get statefulset -o name | xargs -n1 kubectl rollout status --timeout=180s")
+
+    def orders():
+        return int(re.search(r"orders (\d+) ", terminal.type("kubectl exec crema-gateway-0 -- crema books || true") + " orders 0 ")[1])
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        siege = pool.submit(terminal.siege, "-c10", "-d0.1", "-t90S")
+        wait_until(orders, READY_S, "the first orders", pause_s=1)
+        for name in ("order", "sale"):  # the gateway forwards to the first, and payment asks the second
+            terminal.type(block("Redeploy one microservice").replace("crema-order", f"crema-{name}"))
+        assert not siege.done(), "the load was over before the update"
+        assert siege.result()["failed_transactions"] == 0 and siege.result()["availability"] == 100.0
+    terminal.type("helm uninstall crema --wait; kubectl delete pvc,secret --all; rm -rf peers")
 
 
 @pytest.mark.parametrize("example", ["node", "cluster"])

@@ -12,18 +12,32 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/component: node
 {{- end }}
 
+{{- define "crema.shards" -}}
+{{ .Values.shards | default (empty .Values.microservices | ternary 24 3) }}
+{{- end }}
+
 {{/* The StatefulSets, as a JSON array: one, or the gateways and one for each microservice. `part` is empty without microservices. */}}
 {{- define "crema.workloads" -}}
-{{- $first := dict "name" .Release.Name "part" "" "nodes" .Values.nodes "extraNodes" .Values.extraNodes }}
+{{- $first := dict "name" .Release.Name "part" "" "nodes" .Values.nodes "extraNodes" .Values.extraNodes "nodesMax" .Values.autoscaling.nodesMax }}
 {{- if .Values.microservices }}
 {{- $first = merge (dict "name" (printf "%s-gateway" .Release.Name) "part" "gateway" "contexts" (list "none")) $first }}
 {{- end }}
 {{- $all := list $first }}
 {{- range $name, $own := .Values.microservices }}
 {{- $all = append $all (dict "name" (printf "%s-%s" $.Release.Name (lower $name)) "part" $name "contexts" (prepend ($own.with | default list) $name)
-      "nodes" ($own.nodes | default 1) "extraNodes" ($own.extraNodes | default 0) "imageTag" $own.imageTag) }}
+      "nodes" ($own.nodes | default 1) "extraNodes" ($own.extraNodes | default 0) "imageTag" $own.imageTag "spare" $own.spare
+      "nodesMax" ($own.nodesMax | default (max ($own.nodes | default 1) (include "crema.shards" $)))) }}
 {{- end }}
 {{- toJson $all }}
+{{- end }}
+
+{{/* A change of it restarts all pods. Running nodes need not know of an added microservice, so it is left out. */}}
+{{- define "crema.checksum" -}}
+{{- $values := deepCopy .Values }}
+{{- range $name, $own := .Values.microservices }}
+{{- if $own.spare }}{{ $_ := unset $values.microservices $name }}{{ end }}
+{{- end }}
+{{- include (print .Template.BasePath "/configmap.yaml") (set (pick . "Release" "Chart") "Values" $values) | sha256sum }}
 {{- end }}
 
 {{/* The pods of one StatefulSet. Takes the chart's context with `part`. */}}
@@ -72,7 +86,7 @@ securityContext:
 can reset it to 1. Takes the chart's context with a workload. */}}
 {{- define "crema.replicas" -}}
 {{- $running := dict }}
-{{- if .Values.autoscaling.enabled }}{{ $running = lookup "apps/v1" "StatefulSet" .Release.Namespace .name }}{{ end }}
+{{- if and .Values.autoscaling.enabled (gt (int .nodesMax) (int .nodes)) }}{{ $running = lookup "apps/v1" "StatefulSet" .Release.Namespace .name }}{{ end }}
 {{- dig "spec" "replicas" (add .nodes .extraNodes) $running }}
 {{- end }}
 
@@ -111,9 +125,10 @@ volumes:
 {{- if or (hasKey $s $name) (hasKey $f $name) }}{{ fail (printf "%s is set by the chart; leave it out of settings and secretFiles." $name) }}{{ end }}
 {{- end }}
 {{- if hasKey $s "cluster.shards" }}{{ fail "cluster.shards is set by the chart; use the value shards instead." }}{{ end }}
-{{- if or (hasKey $s "cluster.contexts") (hasKey $s "cluster.microservices") }}
-{{- fail "cluster.contexts and cluster.microservices are set by the chart; use the value microservices instead." }}
+{{- range $name := list "cluster.contexts" "cluster.microservices" "cluster.addedMicroservices" }}
+{{- if hasKey $s $name }}{{ fail (printf "%s is set by the chart; use the value microservices instead." $name) }}{{ end }}
 {{- end }}
+{{- if hasKey $s "cluster.spareMicroservices" }}{{ fail "cluster.spareMicroservices is set by the chart; use the value spareMicroservices instead." }}{{ end }}
 {{- range $name, $_ := $f }}
 {{- if hasKey $s $name }}{{ fail (printf "%s is in settings and in secretFiles; it can have one value only." $name) }}{{ end }}
 {{- end }}
@@ -134,26 +149,39 @@ volumes:
 {{- if and (or (gt (int .Values.nodes) 1) .Values.microservices) (not .Values.cluster.secret) }}
 {{- fail "Several nodes know each other by certificates: make them with 'crema certs', put them into a Secret, and name it in cluster.secret (docs/operate/kubernetes.md)." }}
 {{- end }}
+{{- $shards := int (include "crema.shards" .) }}
+{{- /* Then an additional node leaves the cluster when it is stopped. Otherwise it keeps its vote for a while. */}}
+{{- $leaves := and .Values.microservices (not (index $s "cluster.replicas")) (ne (toString (index $s "cluster.removeAfterMs")) "0") }}
+{{- $taken := list }}
 {{- range include "crema.workloads" . | fromJsonArray }}
-{{- if ge (int .extraNodes) (int .nodes) }}
+{{- $founders := int .nodes }}
+{{- $most := int .nodesMax }}
+{{- $limit := has .part (list "" "gateway") | ternary "autoscaling.nodesMax" (printf "microservices.%s.nodesMax" .part) }}
+{{- with .spare }}{{ $taken = append $taken (int .) }}{{ end }}
+{{- if and (not $leaves) (ge (int .extraNodes) $founders) }}
 {{- fail "extraNodes must be less than nodes: all extra nodes may go at the same time, and the others have to be a majority without them." }}
 {{- end }}
+{{- if $.Values.autoscaling.enabled }}
+{{- if .extraNodes }}{{ fail "The autoscaler owns the number of nodes: set extraNodes to 0, or autoscaling.enabled to false." }}{{ end }}
+{{- if lt $most $founders }}{{ fail (printf "%s is %d, but must be at least nodes (%d)." $limit $most $founders) }}{{ end }}
+{{- if and (not $leaves) (ge $most (mul 2 $founders)) }}
+{{- fail (printf "%s is %d, but nodes is %d, and it must be less than twice as many: all nodes that were added may go at the same time, and the others have to be a majority without them." $limit $most $founders) }}
+{{- end }}
+{{- if and (ne .part "gateway") (gt $most (max $shards $founders)) }}
+{{- fail (printf "%s is %d, but shards is %d, so an added node would lead nothing. Lower nodesMax, or begin the cluster with more shards." $limit $most $shards) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range $place := untilStep 1 (int (add1 (len $taken))) 1 }}
+{{- if not (has $place $taken) }}{{ fail (printf "No microservice has spare: %d. Number the added ones from 1, in the order of their addition." $place) }}{{ end }}
+{{- end }}
+{{- if gt (len $taken) (int .Values.spareMicroservices) }}
+{{- fail (printf "%d microservices are added, but spareMicroservices is %d. Put the new context into `with` of an existing one." (len $taken) (int .Values.spareMicroservices)) }}
 {{- end }}
 {{- with .Values.microservices }}
-{{- if gt (mul (len .) $.Values.shards) 63 }}
-{{- fail (printf "shards is %d, but each of %d microservices can have %d at most." (int $.Values.shards) (len .) (div 63 (len .))) }}
-{{- end }}
-{{- if $.Values.autoscaling.enabled }}{{ fail "The autoscaler does not scale microservices: set autoscaling.enabled to false, and use their extraNodes." }}{{ end }}
-{{- end }}
-{{- if .Values.autoscaling.enabled }}
-{{- if .Values.extraNodes }}{{ fail "The autoscaler owns the number of nodes: set extraNodes to 0, or autoscaling.enabled to false." }}{{ end }}
-{{- $founders := int .Values.nodes }}
-{{- $most := int .Values.autoscaling.nodesMax }}
-{{- if or (le $most $founders) (ge $most (mul 2 $founders)) }}
-{{- fail (printf "autoscaling.nodesMax is %d, but must be more than nodes (%d) and less than twice as many: all nodes that were added may go at the same time, and the others have to be a majority without them." $most $founders) }}
-{{- end }}
-{{- if gt $most (int .Values.shards) }}
-{{- fail (printf "autoscaling.nodesMax is %d, but shards is %d, so an added node would lead nothing. Lower nodesMax, or begin the cluster with more shards." $most (int .Values.shards)) }}
+{{- $ranges := add (sub (len .) (len $taken)) $.Values.spareMicroservices }}
+{{- if gt (mul $ranges $shards) 63 }}
+{{- fail (printf "shards is %d, but each of %d microservices, including the spare ones, can have %d at most." $shards $ranges (div 63 $ranges)) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -4,6 +4,10 @@
 {{- /* Gives all machines time to stop routing requests to this pod. */}}
 {{- $_ := set $settings "http.drainDelayMs" 5000 }}
 {{- end }}
+{{- if and .Values.microservices (not (hasKey $settings "runtime.requestTimeoutMs")) }}
+{{- /* Requests wait for a microservice while its only pod is replaced. */}}
+{{- $_ := set $settings "runtime.requestTimeoutMs" 20000 }}
+{{- end }}
 {{- if and (index $settings "security.insecure") (not (hasKey $settings "security.allowedHosts")) }}
 {{- /* Not NAME.NAMESPACE: a namespace such as "dev" is also a public top-level domain. */}}
 {{- $hosts := list .Release.Name (printf ".%s-nodes" .Release.Name) ".svc" ".svc.cluster.local" }}
@@ -15,7 +19,7 @@
 {{- end }}
 {{- if .Values.cluster.secret }}
 {{- $_ := set $settings "cluster.listen" "0.0.0.0:7000" }}
-{{- $_ := set $settings "cluster.shards" (int .Values.shards) }}
+{{- $_ := set $settings "cluster.shards" (int (include "crema.shards" .)) }}
 {{- $_ := set $settings "cluster.authorityFile" "/etc/crema/peers/authority.pem" }}
 {{- $join := list }}
 {{- $groups := list }}
@@ -23,8 +27,16 @@
 {{- range $number := until (int .nodes) }}
 {{- $join = append $join (printf "%s-%d.%s-nodes:7000" $workload.name $number $.Release.Name) }}
 {{- end }}
-{{- if rest (.contexts | default list) }}{{ $groups = append $groups (join "+" .contexts) }}{{ end }}
+{{- if and (not .spare) (rest (.contexts | default list)) }}{{ $groups = append $groups (join "+" .contexts) }}{{ end }}
 {{- end }}
+{{- $added := list }}
+{{- range $place := until (int .Values.spareMicroservices) }}
+{{- range include "crema.workloads" $ | fromJsonArray }}
+{{- if eq (int .spare) (add1 $place) }}{{ $added = append $added (join "+" .contexts) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- with $added }}{{ $_ := set $settings "cluster.addedMicroservices" . }}{{ end }}
+{{- if .Values.microservices }}{{ $_ := set $settings "cluster.spareMicroservices" (int .Values.spareMicroservices) }}{{ end }}
 {{- with $groups }}{{ $_ := set $settings "cluster.microservices" . }}{{ end }}
 {{- if gt (len $join) 1 }}
 {{- $_ := set $settings "cluster.join" $join }}

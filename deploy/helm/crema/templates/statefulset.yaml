@@ -1,7 +1,7 @@
 {{- $s := .Values.settings }}
 {{- $drain_ms := add (index $s "http.drainDelayMs" | default 5000) (index $s "http.drainTimeoutMs" | default 30000) }}
 {{- $probe := dict "port" "http" "scheme" (include "crema.scheme" . | upper) }}
-{{- $checksum := include (print .Template.BasePath "/configmap.yaml") . | sha256sum }}
+{{- $checksum := include "crema.checksum" . }}
 {{- range $index, $workload := include "crema.workloads" . | fromJsonArray }}
 {{- with merge (pick $ "Values" "Release" "Chart") $workload }}
 {{- if $index }}

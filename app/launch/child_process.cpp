@@ -1,0 +1,86 @@
+#include "app/launch/child_process.hpp"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <system_error>
+#include <utility>
+
+namespace crema::launch {
+
+namespace {
+
+constexpr std::size_t line_bytes_max = 64U << 10U;  // a longer line is broken
+constexpr int not_executed = 127;                   // as in a shell
+
+// The launcher has no other thread that could hold a lock at the fork.
+[[noreturn]] void become_child(char* const* argv, int output, pid_t launcher) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // nobody would be left to kill a process that hangs after SIGTERM
+  if (::getppid() != launcher || ::dup2(output, STDOUT_FILENO) < 0 || ::dup2(output, STDERR_FILENO) < 0) ::_exit(not_executed);
+  sigset_t none;
+  sigemptyset(&none);
+  ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
+  ::unsetenv("NOTIFY_SOCKET");  // the launcher speaks to the service manager
+  ::execvp(argv[0], argv);
+  std::perror(argv[0]);
+  ::_exit(not_executed);
+}
+
+}  // namespace
+
+child_process::child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line)
+    : on_line_(std::move(on_line)) {
+  std::vector<char*> argv;
+  argv.reserve(command.size() + 1);
+  for (auto& word : command) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::system_error(errno, std::generic_category(), "cannot create a pipe");
+  output_.reset(ends[0]);
+  const storage::file_descriptor write_end(ends[1]);
+  ::fcntl(output_.get(), F_SETFL, O_NONBLOCK);
+  const auto launcher = ::getpid();
+  pid_ = ::fork();
+  if (pid_ < 0) throw std::system_error(errno, std::generic_category(), "cannot start " + command.front());
+  if (pid_ == 0) become_child(argv.data(), write_end.get(), launcher);
+}
+
+child_process::~child_process() {
+  if (has_ended_) return;
+  signal(SIGKILL);
+  ::waitpid(pid_, nullptr, 0);
+}
+
+void child_process::signal(int number) const noexcept { ::kill(pid_, number); }
+
+std::optional<process_end> child_process::update() {
+  read_output();
+  int status = 0;
+  if (::waitpid(pid_, &status, WNOHANG) != pid_) return std::nullopt;
+  has_ended_ = true;
+  while (read_output()) {}
+  if (!unfinished_line_.empty()) on_line_(unfinished_line_);
+  return WIFSIGNALED(status) ? process_end{.signal = WTERMSIG(status)} : process_end{.exit_code = WEXITSTATUS(status)};
+}
+
+// Returns whether there was any.
+bool child_process::read_output() {
+  if (output_.get() < 0) return false;
+  std::array<char, 16U << 10U> buffer{};
+  const auto size = ::read(output_.get(), buffer.data(), buffer.size());
+  if (size == 0) output_.reset();
+  if (size <= 0) return false;
+  for (const char c : std::string_view(buffer.data(), static_cast<std::size_t>(size))) {
+    if (c != '\n') unfinished_line_ += c;
+    if (c == '\n' || unfinished_line_.size() == line_bytes_max) on_line_(std::exchange(unfinished_line_, {}));
+  }
+  return true;
+}
+
+}  // namespace crema::launch

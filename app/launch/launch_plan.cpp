@@ -1,0 +1,155 @@
+#include "app/launch/launch_plan.hpp"
+
+#include <algorithm>
+#include <set>
+#include <stdexcept>
+
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
+
+namespace crema::launch {
+
+namespace {
+
+constexpr std::size_t port_max = 65535;
+constexpr std::size_t replicas_max = 3;  // further nodes add capacity
+constexpr auto gateway_name = "gateway";
+
+std::string node_name_of(std::string name) {
+  std::ranges::replace(name, '_', '-');
+  return name;
+}
+
+// The gateway comes first, and the microservices follow in the order of their declaration. So a new last context moves no port.
+std::vector<planned_node> microservice_nodes(system_declaration& system, const config::values& v) try {
+  split_into_microservices(system, {v.get_list("cluster.microservices"), static_cast<shard_id>(v.get_int("cluster.spareMicroservices")),
+                                    declared_microservices(system, v.get_list("cluster.addedMicroservices"))});
+  auto groups = system.microservices;
+  std::ranges::sort(groups);
+  std::vector<planned_node> nodes{{.name = gateway_name, .directory = gateway_name, .settings = {{"cluster.contexts", "none"}}}};
+  for (const auto& group : groups) {
+    const auto& name = system.contexts[group.front()].name;
+    if (name == gateway_name) throw std::invalid_argument("the context 'gateway' has the gateway's name; put it second in a group");
+    std::string contexts;
+    for (const auto context : group) contexts.append(contexts.empty() ? "" : ",").append(system.contexts[context].name);
+    nodes.push_back({.name = node_name_of(name), .directory = name, .settings = {{"cluster.contexts", contexts}}});
+  }
+  return nodes;
+} catch (const std::invalid_argument& e) { throw config::config_error(std::string("cluster.microservices: ") + e.what()); }
+
+// By default, there is one shard for each node, so that each leads one.
+std::vector<planned_node> cluster_nodes(std::size_t count, const config::values& v) {
+  const auto shards = v.origin("cluster.shards") == "default" ? count : static_cast<std::size_t>(v.get_int("cluster.shards"));
+  std::map<std::string, std::string> settings{{"cluster.shards", std::to_string(shards)}};
+  if (count > replicas_max && shards > 1 && v.origin("cluster.replicas") == "default")
+    settings["cluster.replicas"] = std::to_string(replicas_max);
+  std::vector<planned_node> nodes;
+  while (nodes.size() < count) {
+    const auto name = "n" + std::to_string(nodes.size() + 1);
+    nodes.push_back({.name = name, .directory = name, .settings = settings});
+  }
+  return nodes;
+}
+
+// DATA/SYSTEM/LAYOUT, unless --data names the directory.
+std::filesystem::path layout_directory(const cli::launch_options& o) {
+  auto directory = (std::filesystem::path(o.settings.get_text("data.directory")) / "").lexically_normal().parent_path();
+  if (o.settings.origin("data.directory") == "--data") return directory;
+  if (directory.filename() != o.system) directory /= o.system;
+  return directory / (o.nodes == 0 ? "services" : "cluster-" + std::to_string(o.nodes));
+}
+
+// Each listener, also that of a module, has consecutive ports from its configured one on.
+void assign_addresses(std::vector<planned_node>& nodes, const config::values& v) {
+  std::set<std::string> taken;
+  for (const auto& d : v.declared().all()) {
+    if (!d.name.ends_with(".listen") || d.form != "HOST:PORT" || v.get_text(d.name).empty()) continue;
+    const auto& first = v.get_text(d.name);
+    const auto host = first.substr(0, first.rfind(':') + 1);
+    auto port = std::stoul(first.substr(host.size()));
+    const auto refusal = d.name + " is " + first + ", but " + std::to_string(nodes.size()) + " nodes need consecutive ports from there on";
+    if (port == 0 || port + nodes.size() - 1 > port_max) throw config::config_error(refusal + "; choose another port");
+    for (auto& node : nodes) {
+      const auto address = host + std::to_string(port++);
+      if (!taken.insert(address).second)
+        throw config::config_error(refusal + ", and another listener has " + address + "; move one of them");
+      node.addresses.push_back(node.settings[d.name] = address);
+    }
+  }
+}
+
+std::string local_address(const std::string& listen) {
+  const auto port = listen.substr(listen.rfind(':'));
+  return listen.starts_with("0.0.0.0:") ? "127.0.0.1" + port : listen.starts_with("[::]:") ? "[::1]" + port : listen;
+}
+
+// Each node lists itself, too: one that is not listed may leave the cluster when it stops.
+std::string peer_addresses(const std::vector<planned_node>& all) {
+  std::string peers;
+  for (const auto& node : all) peers.append(peers.empty() ? "" : ",").append(local_address(node.settings.at("cluster.listen")));
+  return peers;
+}
+
+// Health shows it, so there is none for a command line with a secret, or with a URL, which may have one in any part.
+std::string start_command(const cli::launch_options& o) {
+  const auto is_typed_secret = [&](const auto& d) { return d.secret && o.settings.origin(d.name) == "--set"; };
+  std::vector<std::string> words;
+  for (std::size_t i = 0; i < o.typed.size(); ++i) {
+    if (o.typed[i] == "--only")
+      ++i;
+    else if (!o.typed[i].starts_with("--only="))
+      words.push_back(o.typed[i]);
+  }
+  const auto command = shell_command(words);
+  if (command.find("://") != std::string::npos || std::ranges::any_of(o.settings.declared().all(), is_typed_secret)) return {};
+  return command + " --only {node}";
+}
+
+}  // namespace
+
+launch_plan make_plan(system_declaration system, const cli::launch_options& options) {
+  const auto& v = options.settings;
+  launch_plan plan{.directory = layout_directory(options),
+                   .nodes = options.nodes == 0 ? microservice_nodes(system, v) : cluster_nodes(options.nodes, v)};
+  if (v.get_bool("cluster.tls") && v.get_text("cluster.certificateFile").empty()) plan.certificates = plan.directory / "certificates";
+  assign_addresses(plan.nodes, v);
+  for (auto& node : plan.nodes) {
+    auto& s = node.settings;
+    node.directory = plan.directory / node.directory;
+    node.url = (v.get_text("http.certificateFile").empty() ? "http://" : "https://") + local_address(s.at("http.listen"));
+    s["data.directory"] = node.directory.string();
+    s["cluster.node"] = node.name;
+    s["cluster.join"] = peer_addresses(plan.nodes);
+    if (v.origin("cluster.startCommand") == "default") s["cluster.startCommand"] = start_command(options);
+    if (v.get_text("log.format") == "automatic") s["log.format"] = "text";  // behind a node's name, a line is no JSON anyway
+    if (plan.certificates.empty()) continue;
+    s["cluster.authorityFile"] = (plan.certificates / "authority.pem").string();
+    s["cluster.certificateFile"] = (plan.certificates / (node.name + ".pem")).string();
+    s["cluster.keyFile"] = (plan.certificates / (node.name + "-key.pem")).string();
+  }
+  return plan;
+}
+
+std::vector<planned_node> select_nodes(const launch_plan& plan, const std::string& only) {
+  if (only.empty()) return plan.nodes;
+  std::string names;
+  for (const auto& node : plan.nodes) {
+    if (node.name == node_name_of(only)) return {node};
+    names += " " + node.name;
+  }
+  throw config::config_error("--only needs one of the " + std::to_string(plan.nodes.size()) + " nodes:" + names);
+}
+
+std::string shell_command(const std::vector<std::string>& words) {
+  const auto is_plain = [](char c) { return is_unreserved(c) || std::string_view("/:=,+@").find(c) != std::string_view::npos; };
+  std::string command;
+  for (const auto& word : words) {
+    const bool needs_quotes = word.empty() || !std::ranges::all_of(word, is_plain);
+    command.append(command.empty() ? "" : " ").append(needs_quotes ? "'" : "");
+    for (const char c : word) command += c == '\'' ? std::string("'\\''") : std::string(1, c);
+    command.append(needs_quotes ? "'" : "");
+  }
+  return command;
+}
+
+}  // namespace crema::launch

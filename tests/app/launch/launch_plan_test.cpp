@@ -1,0 +1,97 @@
+#include "app/launch/launch_plan.hpp"
+
+#include <catch2/catch.hpp>
+
+#include "behaviors/cafeteria/cafeteria.hpp"
+
+namespace crema::launch::launch_plan_test {
+
+using Catch::Contains;
+using words = std::vector<std::string>;
+
+constexpr std::uint32_t services = 0;
+
+// As the command line gives them: without the checks of combinations.
+launch_plan plan_of(std::uint32_t nodes, std::vector<config::flag> flags = {}, words typed = {"crema", "launch"}) {
+  const auto declared = config::runtime_settings();
+  config::registry r;
+  for (const auto& d : declared.all()) r.add(d.name, d, d.meaning, d.default_value);
+  r.add("module.listen", config::text("HOST:PORT"), "A module's listener.", std::string());
+  for (auto& flag : flags)
+    if (flag.origin.empty()) flag.origin = "--set";
+  return make_plan(cafeteria::cafeteria(),
+                   {.system = "cafeteria", .settings = config::load(r, {{}, {}, flags}), .nodes = nodes, .typed = std::move(typed)});
+}
+
+words each(const launch_plan& plan, const std::string& setting) {
+  words all;
+  for (const auto& node : plan.nodes) all.push_back(node.settings.contains(setting) ? node.settings.at(setting) : "unset");
+  return all;
+}
+
+TEST_CASE("launch plan: microservices follow the gateway in the order of their declaration, and keep the default shards") {
+  const auto plan = plan_of(services);
+  CHECK(each(plan, "cluster.node") == words{"gateway", "order", "payment", "drink", "sale", "customercenter"});
+  CHECK(each(plan, "cluster.shards") == words(6, "unset"));
+  CHECK(plan.nodes[3].url == "http://127.0.0.1:8083");
+  CHECK(plan.nodes[3].settings.at("data.directory") == "data/cafeteria/services/drink");
+
+  const auto grouped = plan_of(services, {{"cluster.microservices", "sale+payment,order+customercenter"}});
+  CHECK(each(grouped, "cluster.node") == words{"gateway", "order", "drink", "sale"});
+  CHECK(each(grouped, "cluster.contexts") == words{"none", "order,customercenter", "drink", "sale,payment"});
+  CHECK_THROWS_WITH(plan_of(services, {{"cluster.microservices", "order+tea"}}), Contains("cluster.microservices: there is no context"));
+}
+
+TEST_CASE("launch plan: a cluster has a shard for each node and three replicas, unless the user chooses") {
+  CHECK(each(plan_of(3), "cluster.shards") == words(3, "3"));
+  CHECK(each(plan_of(3), "cluster.replicas") == words(3, "unset"));
+  CHECK(each(plan_of(5), "cluster.replicas") == words(5, "3"));
+  CHECK(each(plan_of(5, {{"cluster.replicas", "5"}}), "cluster.replicas") == words(5, "unset"));
+  const auto unsharded = plan_of(5, {{"cluster.shards", "1"}});
+  CHECK(each(unsharded, "cluster.shards") == words(5, "1"));
+  CHECK(each(unsharded, "cluster.replicas") == words(5, "unset"));
+}
+
+TEST_CASE("launch plan: each system and layout has its own directory, unless --data names one") {
+  CHECK(plan_of(3).directory == "data/cafeteria/cluster-3");
+  CHECK(plan_of(5, {{"data.directory", "/var/lib/crema"}}).directory == "/var/lib/crema/cafeteria/cluster-5");
+  CHECK(plan_of(services, {{"data.directory", "./data/cafeteria/"}}).directory == "data/cafeteria/services");
+  CHECK(plan_of(services, {{"data.directory", "./split", "--data"}}).nodes[1].directory == "split/order");
+}
+
+TEST_CASE("launch plan: each listener has consecutive ports from its configured one on") {
+  const auto plan = plan_of(2, {{"http.listen", "0.0.0.0:9090"}, {"cluster.listen", "[::1]:9100"}, {"module.listen", "localhost:9092"}});
+  CHECK(plan.nodes[1].addresses == words{"0.0.0.0:9091", "[::1]:9101", "localhost:9093"});
+  CHECK(plan.nodes[1].url == "http://127.0.0.1:9091");
+  CHECK(each(plan, "cluster.join") == words{"[::1]:9100,[::1]:9101", "[::1]:9100,[::1]:9101"});
+  CHECK(each(plan_of(1), "cluster.join") == words{"127.0.0.1:7000"});
+  CHECK_THROWS_WITH(plan_of(3, {{"module.listen", "127.0.0.1:8082"}}), Contains("another listener has 127.0.0.1:8082"));
+  for (const auto* const address : {"127.0.0.1:0", "127.0.0.1:65534"})
+    CHECK_THROWS_WITH(plan_of(3, {{"http.listen", address}}), Contains("http.listen is") && Contains("choose another port"));
+}
+
+TEST_CASE("launch plan: development certificates are used only if the user has none") {
+  CHECK(plan_of(2).nodes[1].settings.at("cluster.keyFile") == "data/cafeteria/cluster-2/certificates/n2-key.pem");
+  CHECK(each(plan_of(2, {{"cluster.certificateFile", "own.pem"}}), "cluster.certificateFile") == words(2, "unset"));
+  CHECK(plan_of(2, {{"cluster.tls", "false"}}).certificates.empty());
+}
+
+TEST_CASE("launch plan: the start command repeats the command line, unless that may have a secret") {
+  const auto command = [](std::vector<config::flag> flags, words typed) {
+    return each(plan_of(1, std::move(flags), std::move(typed)), "cluster.startCommand").front();
+  };
+  CHECK(command({}, {"build/x", "launch", "--only", "n1", "--data", "Ann's $data"}) ==
+        "build/x launch --data 'Ann'\\''s $data' --only {node}");
+  CHECK(command({}, {"x", "launch", "--only=n1"}) == "x launch --only {node}");
+  CHECK(command({{"http.managementToken", "t"}}, {"x", "launch", "--set", "http.managementToken=t"}).empty());
+  CHECK(command({}, {"x", "launch", "--set", "a.url=https://host/hooks/word"}).empty());
+  CHECK(command({{"cluster.startCommand", "own {node}"}}, {"x", "launch"}) == "unset");
+}
+
+TEST_CASE("launch plan: --only chooses one node, or lists them") {
+  CHECK(select_nodes(plan_of(3), "").size() == 3);
+  CHECK(select_nodes(plan_of(3), "n2").at(0).url == "http://127.0.0.1:8081");
+  CHECK_THROWS_WITH(select_nodes(plan_of(3), "n4"), "--only needs one of the 3 nodes: n1 n2 n3");
+}
+
+}  // namespace crema::launch::launch_plan_test

@@ -1,0 +1,157 @@
+// A microservice is added to a running system, and one grows and shrinks (docs/adr/0157). Messages are lost, and nodes are killed
+// meanwhile.
+#include <catch2/catch.hpp>
+
+#include <crema/system_builder.hpp>
+#include "core/declaration/microservices.hpp"
+#include "storage/tables/stored_schema.hpp"
+#include "testkit/sim/cluster/simulated_cluster.hpp"
+
+namespace crema::sim::scaling_test {
+
+namespace {
+
+struct amount {
+  std::int64_t units = 0;
+  static field_list fields() { return {field<&amount::units>("units")}; }
+};
+
+struct order : state<"order", amount> {};
+struct place : command<"place", amount> {};
+struct placed : event<"Placed", amount> {};
+struct gift : state<"gift", amount> {};
+struct give : command<"give", amount> {};
+struct gave : event<"Gave", amount> {};
+struct page : row<"page", amount> {};
+
+result<outcome> decide(const order&, const place& c, const given&) { return record_event(compose<placed>(c)); }
+result<outcome> decide(const gift&, const give& c, const given&) { return record_event(compose<gave>(c)); }
+
+// The name of the new context sorts first, so it would displace the others if it were not added.
+std::shared_ptr<const system_declaration> declare(bool has_gifts) {
+  system_builder s("shop");
+  if (has_gifts) s.context<gift>("gift", "gift", "gifts").handles<give>().records<gave>().on_create<give>();
+  s.context<order>("order", "order", "orders").handles<place>().records<placed>().on_create<place>();
+  s.context("office");
+  s.view<page>("office", "page", "pages").on<placed>([](rows<page>& all, const placed& p, const event_meta& m) {
+    all.put(m.id, compose<page>(p));
+  });
+  auto system = std::move(s).build();
+  split_into_microservices(system, {{}, 1, declared_microservices(system, {"gift"})});
+  return std::make_shared<const system_declaration>(std::move(system));
+}
+
+class shop {
+ public:
+  /// `added`: the microservice of the machine that add() starts.
+  shop(std::uint64_t seed, const std::string& added) : random_(seed), cluster_(plan_of(seed, added), found_) { converge(); }
+  ~shop() { CHECK(found_.all() == std::vector<std::string>{}); }
+
+  simulated_cluster& cluster() { return cluster_; }
+  simulated_cluster::machine& add() {
+    auto& m = cluster_.add_machine(name_of_node(cluster_.machines().size()));
+    m.clock().advance(std::chrono::milliseconds(cluster_.machines().front().clock().wall().ms - m.clock().wall().ms));
+    return m;
+  }
+
+  void live(std::uint64_t moments) {
+    for (; moments > 0; --moments, cluster_.run_briefly()) {
+      while (cluster_.take_step(random_, 8)) {}
+      for (const auto& m : cluster_.machines()) REQUIRE(m.failure == "");
+    }
+  }
+  void live_until(const std::function<bool()>& condition) {
+    for (int left = 500; !condition() && left > 0; --left) live(20);
+    INFO(cluster_.why_not_converged());
+    REQUIRE(condition());
+  }
+  void converge() {
+    live_until([this] { return cluster_.why_not_converged().empty(); });
+  }
+  void kill_one_soon() {
+    live(random_.below(600));
+    if (auto& m = cluster_.machines()[random_.below(cluster_.machines().size())]; m.is_up()) cluster_.kill(m);
+  }
+
+  /// Repeats the request until it succeeds.
+  http::response ask(std::size_t machine, const std::string& line, const std::string& body = {}) {
+    const auto bytes = line +
+                       " HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nIdempotency-Key: " + std::to_string(++requests_) +
+                       "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+    exchange_ptr x;
+    live_until([&] {
+      if (!x || (x->answer && x->answer->status >= 400)) x = cluster_.machines()[machine].http->send(bytes);
+      return x->answer && x->answer->status < 400;
+    });
+    return *x->answer;
+  }
+  /// Returns the number of the new aggregate.
+  std::string create(std::size_t machine, const std::string& collection) {
+    const auto body = ask(machine, "POST /" + collection, R"({"units":1})").body;
+    const auto begin = body.find("/" + collection + "/") + collection.size() + 2;
+    return body.substr(begin, body.find('"', begin) - begin);
+  }
+
+ private:
+  simulated_cluster::plan plan_of(std::uint64_t seed, const std::string& added) {
+    simulated_cluster::plan p{.system = declare(false), .actors = {}, .seed = seed, .nodes = 3};
+    p.actors.partitions = 1;
+    p.shards = total_shards(*p.system, 2);
+    p.microservices = {"office", "order", "", added};
+    p.before_start = [this](simulated_cluster::machine&, cluster::member_dependencies& parts) {
+      parts.cluster.remove_after = std::chrono::hours(1);
+      if (parts.cluster.microservice != "gift") return;
+      parts.node.system = with_gifts_.get();
+      parts.declaration = storage::declaration_digest(*with_gifts_);
+    };
+    return p;
+  }
+
+  const std::shared_ptr<const system_declaration> with_gifts_ = declare(true);
+  violations found_;
+  testing::rng random_;
+  std::uint64_t requests_ = 0;
+  simulated_cluster cluster_;
+};
+
+constexpr std::size_t gateway = 2;
+
+}  // namespace
+
+TEST_CASE("scaling: an added microservice takes the spare shards, and nodes that do not declare it go on") {
+  const auto seed = GENERATE(range<std::uint64_t>(1, 7));
+  CAPTURE(seed);
+  shop s(seed, "gift");
+  const auto before = s.create(gateway, "orders");
+  const auto added = s.add().index;
+  s.kill_one_soon();
+  s.kill_one_soon();
+  s.cluster().calm();
+  s.converge();
+
+  s.ask(added, "GET /gifts/" + s.create(added, "gifts"));
+  s.ask(added, "GET /orders/" + before);
+  s.ask(gateway, "GET /pages/" + s.create(gateway, "orders"));  // that view reads the new journals, too
+}
+
+TEST_CASE("scaling: a node that cluster.join does not list leaves when it stops, so that the first one is a majority again") {
+  const auto seed = GENERATE(range<std::uint64_t>(1, 4));
+  CAPTURE(seed);
+  shop s(seed, "order");
+  auto& added = s.add();
+  s.kill_one_soon();
+  s.cluster().calm();
+  s.converge();
+  const auto before = s.create(gateway, "orders");
+
+  added.starts_at = simulated_cluster::never;
+  simulated_cluster::stop(added);
+  s.live_until([&] { return !added.is_up(); });
+  s.ask(gateway, "GET /orders/" + before);
+  s.create(gateway, "orders");
+
+  added.starts_at = 0;
+  s.converge();
+}
+
+}  // namespace crema::sim::scaling_test
