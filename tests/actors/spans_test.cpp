@@ -442,7 +442,7 @@ TEST_CASE("spans: given microservices, then each ask is served, each commit that
       if (s.kind == "commit" && s.parent == handled.context.span_id && s.what == event && s.where == context) commits.insert(s.note);
     CHECK(commits == std::multiset<std::string>{"", "pending step"});
     const auto shows_it = [&](const span& s) { return s.kind == "view" && s.parent == handled.context.span_id; };
-    CHECK(std::ranges::any_of(all, shows_it));
+    CHECK(std::ranges::any_of(all, shows_it) == (handled.where == "sale"));  // no view shows a payment
   }
   check_child(one(all, "commit", "place_order", "order"), one(all, "handle", "place_order", "order"));
 

@@ -82,7 +82,8 @@ def test_the_start_command_launches_a_node_as_it_was_launched(tmp_path):
     assert first[:3] == ["launch", "--cluster", "3"] and {"my data", "alarm.prefix=a $b", "cluster.listen=127.0.0.1:2", "faults.enabled=true"} <= set(first)
     [start_command] = [word.partition("=")[2] for word in first if word.startswith("cluster.startCommand=")]
     assert launched_by(start_command.replace("{node}", "n2")) == [*first[:3], "--only", "n2", *first[3:]]
-    assert not [word for word in launched_by("./run.sh --services --set http.managementToken=t") if "startCommand" in word]
+    for secret in ("http.managementToken=t", "notify.webhookUrl=https://host/hooks/word"):
+        assert [word for word in launched_by(f"./run.sh --services --set {secret}") if "startCommand" in word] == ["cluster.startCommand="]
 
 
 @pytest.mark.parametrize("arguments", [[], ["--cluster", "3"]])

@@ -42,7 +42,9 @@ struct ledger {
   void check(const system_data& end) const {
     std::map<std::int32_t, std::int64_t> net;
     for (const auto& [id, i] : end.rows<invoice>()) {
-      expect(payments.count(i.token) == (i.is_unpaid() ? 0 : 1), "a paid invoice was charged once, and no other was");
+      expect(payments.count(i.token) <= 1, "no invoice was charged twice");
+      if (i.status == invoice_status::charging) continue;  // the run may end while it waits for its inquiry
+      expect(payments.count(i.token) == (i.is_unpaid() ? 0 : 1), "a paid invoice was charged, and no other was");
       if (!i.is_unpaid()) net[i.start.yyyymmdd / 100] += i.status == invoice_status::paid ? i.price.amount : 0;
     }
     expect_equal(std::ssize(end.rows<revenue>()), std::ssize(net));
