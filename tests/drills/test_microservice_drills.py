@@ -145,7 +145,7 @@ def test_a_partial_stream_goes_on_without_a_microservice_and_has_each_event_once
     assert offsets(of_moving) == [offset for offset in offsets(of_staying) if offset not in before]
     assert [line["missingShards"] for line in of_staying if "missingShards" in line][-1] == []
     late = door.get("/events?type=DrinkOrdered", headers={**partial, "Last-Event-ID": last_id}).text.splitlines()
-    assert sorted(json.loads(line)["id"] for line in late) == [2, 3]
+    assert sorted(json.loads(line)["id"] for line in late) == [1, 2, 3]  # that reader began while drink was down
 
 
 def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_chains(make_system):

@@ -174,7 +174,9 @@ def test_an_added_microservice_is_unavailable_until_its_node_runs_and_keeps_its_
     number = tour(door)
 
     other = system.define("bikes", "bikes", {"cluster.addedMicroservices": "bikes"}, {"BAKERY_ADDS": "bikes"}).launch()
-    assert other.wait_for_exit(30) == 1 and "lists 'bikes' in the place of 'delivery'" in other.tail()
+    assert other.wait_for_exit(30) == 1
+    refusals = ("lists 'bikes' in the place of 'delivery'", "list each added microservice in cluster.addedMicroservices")
+    assert any(refusal in other.tail() for refusal in refusals)  # it may first learn of the other claim, or first copy a shard's data
     assert row(door, f"/tours/{number}") == {"minutes": 5}
 
 
