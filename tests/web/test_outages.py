@@ -38,17 +38,18 @@ def services_of(collector, answer):
 def test_each_process_is_killed_in_turn(tmp_path, visit):
     with contextlib.ExitStack() as ends:
         collector = ends.enter_context(contextlib.closing(Collector([200])))
-        system = Microservices(tmp_path, settings={"trace.otlp.url": collector.url, "cluster.startCommand": "start {node}"}).start()
+        settings = {"trace.otlp.url": collector.url, "cluster.startCommand": "start {node}"}
+        system = Microservices(tmp_path, has_default_shards=True, settings=settings).start()
         ends.callback(system.end)
         prometheus = ends.enter_context(Prometheus(tmp_path, {"crema": system.nodes}))
-        place(system.gateway)
+        first = place(system.gateway)
 
         for name, victim in system.nodes.items():
             door = system.nodes["customercenter" if name == "gateway" else "gateway"]
             summary = "gateway does not answer" if name == "gateway" else f"{name} is down"
             board = visit(door, "barista")
             console = visit(door, "console", beside=board)
-            expect(board.get_by_text("#1,")).to_be_visible()
+            expect(board.get_by_text(f"#{first},")).to_be_visible()
             victim.kill9()
 
             down, = agreed_conditions(system, [summary])
@@ -68,7 +69,7 @@ def test_each_process_is_killed_in_turn(tmp_path, visit):
             if name == "drink":
                 expect(board.locator(".lost")).to_contain_text("Unavailable: drink.")
             else:
-                expect(board.get_by_text(f"#{1 if is_refused else answer.headers['Location'].rsplit('/', 1)[1]},")).to_be_visible()
+                expect(board.get_by_text(f"#{first if is_refused else answer.headers['Location'].rsplit('/', 1)[1]},")).to_be_visible()
                 assert board.locator(".lost").count() == 0
             if is_refused:
                 wait_until(lambda: (found := services_of(collector, answer))[1] and name not in found[0], what="the failed spans")

@@ -41,9 +41,12 @@ struct ledger {
 
   void check(const system_data& end) const {
     std::map<std::int32_t, std::int64_t> net;
+    std::int32_t latest_start = 0;
+    for (const auto& [id, i] : end.rows<invoice>()) latest_start = std::max(latest_start, i.start.yyyymmdd);
     for (const auto& [id, i] : end.rows<invoice>()) {
       expect(payments.count(i.token) <= 1, "no invoice was charged twice");
-      if (i.status == invoice_status::charging) continue;  // the run may end while it waits for its inquiry
+      // A run may end during a charge. Retries take 11 days, so an older invoice must be settled.
+      if (i.status == invoice_status::charging && add_days(i.start, 12).yyyymmdd > latest_start) continue;
       expect(payments.count(i.token) == (i.is_unpaid() ? 0 : 1), "a paid invoice was charged, and no other was");
       if (!i.is_unpaid()) net[i.start.yyyymmdd / 100] += i.status == invoice_status::paid ? i.price.amount : 0;
     }
