@@ -211,13 +211,14 @@ void replica::retain_after(std::uint64_t index) {
   if (!retention_) retention_.emplace();
 }
 
-// A receiver gets as long to install a snapshot as it took to copy and send it.
+// A receiver gets as long to install a snapshot as it took to copy and send it. Purges wait meanwhile, so it ends once all have caught up.
 void replica::age_retention() {
   constexpr std::uint64_t election_timeouts_min = 120;
   auto& r = *retention_;
   if (copy_ || !r.receivers.empty()) ++r.busy_ticks, r.quiet_ticks = 0;
   const bool is_over = ++r.quiet_ticks > std::max(r.busy_ticks, election_timeouts_min * parts_.consensus.election_ticks);
-  if (is_over || consensus_->status().as != role::leader) end_retention();
+  const auto status = consensus_->status();
+  if (is_over || status.as != role::leader || (status.is_replicated && !copy_)) end_retention();
 }
 
 void replica::end_retention() {

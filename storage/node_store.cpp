@@ -23,6 +23,7 @@ std::unique_ptr<store> open_data_file(const std::filesystem::path& directory, lm
 logged_options log_options_of(const node_store_options& options) {
   auto o = options.log;
   o.log.read_only = options.state.read_only;
+  o.log.on_purge_error = o.purge.on_error;
   o.log.reserve_bytes = options.state.reserve_bytes;
   // Enough that retained segments never take space that a flush or work in progress needs.
   o.log.retention_free_bytes_min = options.state.reserve_bytes + options.state.preallocate_bytes + 3 * o.memory_bytes_max;

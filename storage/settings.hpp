@@ -50,6 +50,7 @@ struct log_options {
   bool ahead = true;                           ///< the next segment is made ready by a thread of its own; false: when it is needed
   sync_runner run_sync = [](const std::function<void()>& sync) { sync(); };
   std::function<void()> on_purge = [] {};  ///< a purge can go on, and needs compact(). Called on any thread
+  std::function<void(const std::string&)> on_purge_error = [](const std::string&) {};  ///< the purge of a stream has failed
 };
 
 struct purge_options {

@@ -278,7 +278,9 @@ class generated_campaign {
           report_.events.push_back(end.system.contexts[record.subject.context].name + "/" + std::to_string(record.subject.id) + " " +
                                    to_string(e) + (record.is_asked() ? " (asked)" : ""));
     };
-    report_.violations = run(r, show).found.all();
+    auto result = run(r, show);
+    report_.violations = result.found.all();
+    report_.limits = std::move(result.limits);
     if (auto compared = compare(r); !compared.found.none()) report_.requests = std::move(compared.steps);
   }
 
@@ -314,6 +316,7 @@ std::string to_string(const simulation_report& report) {
                                       : "with " + counted(report.nodes, "node") + " and " + counted(shards_of_seed(report.seed), "shard");
   std::string out = report.seed != 0 ? "Seed " + std::to_string(report.seed) + " fails, " + layout + ".\n" : summary_of(report);
   append_section(out, "Violations", report.violations);
+  append_section(out, "Limits and settings of this seed", report.limits);
   append_section(out, "Requests", report.requests);
   append_section(out, "Events", report.events);
   append_section(out, "External services", report.services);

@@ -54,7 +54,13 @@ rejection command_checks::not_found() const {
 
 std::optional<rejection> command_checks::objection(const delivery& d, const outcome& o) const {
   if (!d.is<delivery::request>()) {  // a later create would get this number
-    const bool is_unallocated = state_.version == 0 && id_ > shared_.contexts[context_.index].last_id && context_.allocates_numbers();
+    // A parent may allocate in another shard, so only a child's creation, or its own timers and calls, prove its number.
+    const auto proves_child = [&] {
+      const bool is_own = d.from.id == id_ && (d.from.context == context_.index || shared_.system.contexts[d.from.context].service);
+      return is_own || context_.creates_child(d.payload.type());
+    };
+    const bool is_unallocated = state_.version == 0 && context_.allocates_numbers() &&
+                                (id_ > shared_.contexts[context_.index].last_id || (context_.parent && !proves_child()));
     return is_unallocated && (!o.events.empty() || !o.asks.empty() || o.has_effects()) ? std::optional(not_found()) : std::nullopt;
   }
   if (d.as<delivery::request>().creates) return std::nullopt;

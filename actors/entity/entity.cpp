@@ -725,9 +725,11 @@ void entity::release_answer(append_request& request, const delivery_ptr& d, cons
     this_node->dispatcher.acknowledge(*d);
     auto& on_answer = d->as<delivery::request>().on_answer;
     if (!on_answer) return;
-    if (!r || !r->verdict) return on_answer({std::nullopt, resource, false});
+    command_response response{std::nullopt, resource};
+    if (r) response.children = children_created_by(*r, this_node->system);
+    if (!r || !r->verdict) return on_answer(std::move(response));
     const milliseconds time_left(d->deadline_ms - this_node->time.steady_ms());
-    this_node->transactions.answer_after_verdict(r->sequence, time_left, {std::nullopt, resource, false}, std::move(on_answer));
+    this_node->transactions.answer_after_verdict(r->sequence, time_left, std::move(response), std::move(on_answer));
   });
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "actors/runtime/delivery.hpp"
+#include "actors/transactions/chain.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 
@@ -34,11 +35,15 @@ class mailbox {
   void add(const delivery& d, std::uint64_t unfinished, std::int64_t interval_us) {
     if (unfinished > 0 && !queue_) queue_ = std::make_unique<queue>(queue{admission_control(interval_us), {newest_}, interval_us});
     newest_ = entry::of(d);
+    only_chain_ = unfinished == 0 || only_chain_ == chain_tag(d) ? chain_tag(d) : 0;
     if (!queue_) return;
     if (unfinished == 0) queue_->admission.on_idle();
     while (queue_->entries.size() > unfinished) queue_->entries.pop_front();
     queue_->entries.push_back(newest_);
   }
+
+  /// Whether all unfinished deliveries are asks of this one's chain. A refusal would then repeat with each attempt of the chain.
+  bool has_only_chain_of(const delivery& d) const { return only_chain_ != 0 && only_chain_ == chain_tag(d); }
 
   /// Whether a delivery that arrives now could finish by its deadline.
   bool has_room(const progress& seen, std::int64_t now_us, std::int64_t deadline_us) {
@@ -71,6 +76,7 @@ class mailbox {
   };
 
   entry newest_;
+  std::uint64_t only_chain_ = 0;  // the tag of all deliveries since it was empty; 0: they differ
   std::unique_ptr<queue> queue_;  // most aggregates never have two deliveries at once
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <crema/text.hpp>
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
@@ -90,8 +91,10 @@ class arrivals : public base_actor {
     std::erase_if(fresh, [&](const auto& m) { return m.ref.id <= last_from(b.from, b.context); });
     if (!record(b, std::move(fresh))) return quit();
     if (!is_readable) return;
-    const auto confirm = [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal]() mutable {
+    const auto confirm = [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal,
+                          recorded_in = recorded_in_]() mutable {
       receipt.next_sequence = log.durable();
+      assert_that(recorded_in < receipt.next_sequence, "a receipt leaves only after its messages are durable");
       done(receipt);
     };
     shared_.journal.append({.on_durable = {confirm}});
@@ -101,6 +104,8 @@ class arrivals : public base_actor {
   bool record(const message_batch& b, std::vector<storage::stored_message> messages) {
     if (messages.empty()) return true;
     const auto last = messages.back().ref.id;
+    assert_that(is_ready_, "messages are recorded only after the predecessor's position is durable");
+    assert_that(last_from(b.from, b.context) < messages.front().ref.id, "a message from another shard is recorded once");
     for (auto& m : messages) {
       m.first_id = m.ref.id;
       m.causation = 0;  // this record's: sequences of another shard mean nothing here
@@ -115,6 +120,7 @@ class arrivals : public base_actor {
     const auto written = shared_.journal.append(std::move(request));
     if (!written) return false;
     last_from(b.from, b.context) = last;
+    recorded_in_ = written->sequence;
     for (const auto& m : written->messages) {
       if (shared_.system.contexts[m.to.context].creates_child(m.payload.type())) shared_.contexts[m.to.context].note_allocated(m.to.id);
       shared_.dispatcher.dispatch(m);
@@ -127,6 +133,7 @@ class arrivals : public base_actor {
   std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;  // the last message appended
   timer_gate gate_{shared_,
                    [this](shard_id from, stored_id context) { return is_ready_ ? last_from(from, context) : storage::message_id{}; }};
+  std::uint64_t recorded_in_ = 0;  // the sequence of its last record
   bool will_ask_ = false;
 };
 

@@ -199,6 +199,7 @@ class ask_client : public base_actor {
   }
 
   void on_reserved(const storage::address& up_to) {
+    assert_that(!reserving_.empty() && reserving_.front() > epoch_, "the epoch of a shard's asks only increases");
     epoch_ = reserving_.front();
     reserving_.pop_front();
     auto& n = numbers_[up_to.context];
@@ -259,6 +260,7 @@ class ask_client : public base_actor {
     const auto ended = awaited_votes_.extract(of);
     if (!ended) return;
     auto& c = *ended.mapped().chain;
+    assert_that(c.awaited_votes > 0, "each awaited vote ends once");
     if (!has_come) c.must_repeat = true;
     if (--c.awaited_votes == 0) send_to(shared_.directory.ask_server.get(), votes_have_come{});
   }

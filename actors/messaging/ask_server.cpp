@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/messaging/ask_message.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 
 namespace crema::actors {
@@ -59,6 +60,7 @@ class waiting_replies {
     passed_barrier_ = std::max(passed_barrier_, passed_barrier);
     replies_.remove_if([&, durable = shared_.journal.durable()](reply& r) {
       if (r.barrier > passed_barrier_ && (r.sequence == 0 || r.sequence >= durable)) return false;
+      assert_that(r.sequence < durable, "a vote leaves only after its intents are durable");
       if (r.chain && r.chain->awaited_votes > 0) return false;
       if (r.chain && r.chain->must_repeat) r.item = {ask_message::kind::retry, r.item.chain, 0, r.item.ask};
       in_progress_.erase({r.to, r.item.ask});

@@ -1,5 +1,9 @@
 // Takes the asks of other shards, passes them to the bulkheads, replies once the intents are durable, and carries out the verdicts
 // (docs/adr/0001). It never ends a chain by itself: it asks the root's shard about those that stay.
+//
+// An ask is executed at most once. The ids of a shard's asks increase, and each names one incarnation of this server, which keeps the
+// highest id that it has taken. Any other ask may have been taken before, so it gets `retry`, and its whole chain runs again. A verdict can
+// be repeated: its chain is gone after the first time, and the confirmation waits for a commit in either case.
 #pragma once
 
 #include <functional>

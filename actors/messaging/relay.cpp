@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/runtime/message_dispatcher.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
@@ -73,6 +74,7 @@ class relay : public base_actor {
   }
 
   void send_now() {
+    assert_that(under_way_ && taken_ < under_way_->what.last, "only messages without a receipt are sent");
     shared_.send_to_shard(under_way_->what);
     send_after(this, send_again_after, look_for_receipt{under_way_->what.last});
   }

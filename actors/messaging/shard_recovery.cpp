@@ -127,8 +127,9 @@ class shard_recovery : public base_actor {
     std::vector<append_request> all;
     all.push_back({.record = shared_.records.new_record({}), .not_before = resumes_at});
     for (const auto& c : shared_.system.contexts) {
+      const auto is_here = [&](const context_declaration& of) { return of.microservice.shards(place_.shards).contains(place_.shard); };
       if (std::ranges::count(shared_.partners.numbering_contexts(), c.index) > 0 &&
-          c.microservice.shards(place_.shards).contains(place_.shard)) {
+          (is_here(c) || (c.parent && is_here(shared_.system.contexts[c.parent->context])))) {
         const auto last = highest + numbers_skipped * shards_per_microservice(shared_.system, place_.shards);
         all.push_back({.record = shared_.records.new_record({})});
         all.back().record->correlation = {c.index, shared_.contexts[c.index].note_allocated(last), {}};

@@ -245,7 +245,7 @@ namespace {
 // A restore that reshards may separate two requests with one key. The key goes with the later one.
 bool has_lost_its_key(const services& shared, const storage::dead_letter& letter) {
   const auto& context = shared.system.contexts[letter.message.to.context];
-  if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || context.placement_hash) return false;
+  if (shared.settings.place.shards == 1 || !letter.creates || context.key_of || (context.placement_hash && !context.parent)) return false;
   return shared.locations.shard_map->of_request(context.index, *letter.idempotency) != shared.settings.place.shard;
 }
 

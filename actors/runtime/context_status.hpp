@@ -82,10 +82,16 @@ struct context_status {
   std::uint64_t allocate_id(const context_declaration& of, const runtime_settings& s, std::string_view key = {},
                             const storage::journal_record* of_parent = nullptr) {
     const auto in = of.microservice.within(s.place);
+    // A parent in another microservice allocates in its own shard. So children take every second number, and requests the others.
+    const bool takes_turns = of.parent && of.microservice.count > 1;
+    const auto after = [&](std::uint64_t last) {
+      const auto next = next_number(last, in);
+      return takes_turns && (next / in.shards % 2 == 1) != (of_parent != nullptr) ? next + in.shards : next;
+    };
     auto before = last_id.load();
-    if (s.choose_number) return note_allocated(s.choose_number({of, key, of_parent, next_number(before, in)}));
-    while (!last_id.compare_exchange_weak(before, next_number(before, in))) {}
-    return next_number(before, in);
+    if (s.choose_number) return note_allocated(s.choose_number({of, key, of_parent, after(before)}));
+    while (!last_id.compare_exchange_weak(before, after(before))) {}
+    return after(before);
   }
   /// For a number that was allocated elsewhere. Returns it.
   std::uint64_t note_allocated(std::uint64_t id) noexcept {

@@ -14,6 +14,7 @@
 #include "actors/entity/partition_supervisor.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/supervision/supervisor.hpp"
+#include "actors/transactions/chain.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"
 
@@ -83,11 +84,13 @@ class bulkhead : public supervisor {
   struct slot {
     std::uint32_t calls = 0, overdue = 0;
     std::int64_t since_us = 0;  // when it was taken, or its last call ended
+    std::uint64_t chain = 0;    // the tag of all its calls; 0: they differ
   };
   struct queued_ask {
     delivery_ptr ask;
     std::int64_t since_us = 0;
     bool has_waited = false;
+    bool came_alone = false;  // see is_alone()
   };
   using ask_queue = std::deque<queued_ask>;
   struct pending_restart {
@@ -168,12 +171,22 @@ class bulkhead : public supervisor {
     const bool continues_work = q.ask->as<delivery::ask>().continues_work;
     const bool has_room = continues_work ? continued_.size() < admission_.room_within(now_us, wait_us, slots_.size())
                                          : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, slots_.size());
-    if (!has_room || queued() >= settings_.queued_max) {
+    q.came_alone = is_alone(*q.ask);
+    if (!q.came_alone && (!has_room || queued() >= settings_.queued_max)) {
       admission_.on_refused(now_us, queued());
       return refuse_for_lack_of_slots(q, now_us);
     }
     add_to_queue(continues_work ? continued_ : new_, std::move(q), now_us);
   }
+
+  // Whether only the asks of its own chain have slots or wait for one.
+  bool is_alone(const delivery& ask) const {
+    const auto own = chain_tag(ask);
+    const auto is_own = [own](const queued_ask& q) { return chain_tag(*q.ask) == own; };
+    return own != 0 && std::ranges::all_of(continued_, is_own) && std::ranges::all_of(new_, is_own) &&
+           std::all_of(slots_.begin(), slots_.end(), [own](const auto& s) { return s.second.chain == own; });
+  }
+  bool waits_for_own_chain(const queued_ask& q) const { return q.came_alone && is_alone(*q.ask); }
 
   void add_to_queue(ask_queue& queue, queued_ask q, std::int64_t now_us) {
     queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
@@ -199,7 +212,7 @@ class bulkhead : public supervisor {
       auto q = std::move(queue.front());
       queue.pop_front();
       if (latest_start_us(q, now_us) < now_us)
-        refuse(q, too_many_waiting());
+        refuse(q, no_slot_for(q));
       else if (q.ask->is_abandoned())
         refuse(q, caller_has_gone());
       else
@@ -240,7 +253,9 @@ class bulkhead : public supervisor {
     ask.own_time_since_us = std::make_shared<std::atomic<std::int64_t>>(now_us);
     calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, ask.origin, now_us,
                                 d.deadline_ms, ask.own_time_since_us});
-    ++slots_.try_emplace(aggregate, slot{.since_us = now_us}).first->second.calls;
+    auto& taken = slots_.try_emplace(aggregate, slot{.since_us = now_us, .chain = chain_tag(d)}).first->second;
+    ++taken.calls;
+    if (taken.chain != chain_tag(d)) taken.chain = 0;
     deadlines_.emplace(d.deadline_ms, number);
     assert_that(slots_.size() <= settings_.concurrent_max && deadlines_.size() <= calls_.size(), "each open ask has a slot");
     ++status_.passed;
@@ -326,7 +341,9 @@ class bulkhead : public supervisor {
     if (const auto asker = std::exchange(c.asker, nullptr)) {
       ++status_.timed_out;
       timed_out_counter_.add();
-      send_reply(asker, {c.ask, rejection::timed_out(late)});
+      const auto& queue = continued_.empty() ? new_ : continued_;
+      const bool blocks_own_chain = c.has_slot && !queue.empty() && waits_for_own_chain(queue.front());
+      send_reply(asker, {c.ask, blocks_own_chain ? chain_does_not_fit() : rejection::timed_out(late)});
     }
     deadlines_.erase({c.deadline_ms, number});
     const auto own_ms = own_time_ms(c, now_us);
@@ -365,7 +382,14 @@ class bulkhead : public supervisor {
 
   // Refusals and status
 
-  rejection too_many_waiting() const { return rejection::overloaded("Too many requests wait for '" + context_.name + "'."); }
+  rejection no_slot_for(const queued_ask& q) const {
+    return waits_for_own_chain(q) ? chain_does_not_fit() : rejection::overloaded("Too many requests wait for '" + context_.name + "'.");
+  }
+  rejection chain_does_not_fit() const {
+    return rejection::timed_out("This chain alone asks more aggregates of '" + context_.name +
+                                "' than its bulkhead can serve in time. Raise " + context_.bulkhead + ".bulkhead.maxConcurrent, which is " +
+                                std::to_string(settings_.concurrent_max) + ".");
+  }
   rejection too_little_time() const {
     return rejection::overloaded("The request has less time left than '" + context_.name + "' recently needed.");
   }
@@ -383,7 +407,7 @@ class bulkhead : public supervisor {
 
   // No call can reach a partner whose slots are all stuck, so none could fail and open the circuit.
   void refuse_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
-    refuse(q, too_many_waiting());
+    refuse(q, no_slot_for(q));
     if (overdue_slots_ < std::max(slots_.size(), slots_max()) || !breaker_.admit(now_us / 1000)) return;
     breaker_.report(now_us / 1000, call_result::failure, 0);
     publish();

@@ -55,6 +55,9 @@ struct chain : std::enable_shared_from_this<chain> {
 };
 using chain_ptr = std::shared_ptr<chain>;
 
+/// Tells an ask's chain from the others that are under way. 0: it is no ask.
+inline std::uint64_t chain_tag(const delivery& d) noexcept { return d.chain() ? d.chain()->id.number << 8U | d.chain()->id.shard : 0; }
+
 /// For an ask whose root no longer waits for it.
 inline rejection chain_has_ended() { return rejection::overloaded("The chain of this ask has ended."); }
 

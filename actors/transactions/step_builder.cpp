@@ -29,6 +29,15 @@ storage::stored_message& add_message(storage::journal_record& r, storage::addres
 
 }  // namespace
 
+std::vector<child_address> children_created_by(const storage::journal_record& r, const system_declaration& system) {
+  std::vector<child_address> all;
+  for (const auto& m : r.messages)
+    if (const auto& to = system.contexts[m.to.context];
+        to.parent && m.to.context != r.subject.context && to.creates_child(m.payload.type()))
+      all.push_back({to.resource->collection, m.to.id});
+  return all;
+}
+
 result<outcome> step_builder::decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const {
   const auto* const handler = context_.handler_of(command.type());
   if (handler == nullptr) throw std::logic_error("no context handles " + std::string(command.type().name));

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <crema/child_address.hpp>
 #include "actors/transactions/aggregate_state.hpp"
 #include "actors/transactions/step_dependencies.hpp"
 #include "core/base/process/step.hpp"
@@ -20,6 +21,9 @@ struct prepared_step {
   aggregate_state after = {};   ///< `last_sequence` and `created` are set when it is appended
   std::size_t effects = 0;      ///< how many of the record's last messages are its own timers and calls
 };
+
+/// Those that the record's messages create.
+std::vector<child_address> children_created_by(const storage::journal_record& r, const system_declaration& system);
 
 /// All arguments outlive it. Each method propagates what the author's code throws.
 class step_builder {

@@ -254,6 +254,9 @@ bool transaction_manager::add(chain& to, intent&& step, const lock_view& seen) {
   auto& lock = *step.lock;
   if (!to.is_open() || lock.added != seen.added || !step.step.before.is_same(lock.intents.empty() ? lock.committed : lock.pending))
     return false;
+  const auto is_compatible = [&](const intent* other) { return other->owner == &to || (other->command && step.command); };
+  assert_that((step.command && lock.exclusive == 0) || std::ranges::all_of(lock.intents, is_compatible),
+              "the intents of different chains share a lock only if all may overlap");
   lock.pending = step.step.after;
   attach(to, std::move(step));
   return true;
@@ -369,7 +372,11 @@ transaction_manager::commit_result transaction_manager::commit(const chain_ptr& 
   std::vector<placed_step> steps;
   steps.reserve(1 + of->intents.size());
   steps.push_back(first);
-  for (auto& i : of->intents) steps.push_back({i.lock, &i.step});
+  assert_that(has_root_here(*of) && of->is_open(), "only its root commits a chain, and only once");
+  for (auto& i : of->intents) {
+    assert_that(i.stored == 0, "an intent in its root's shard exists only in memory");
+    steps.push_back({i.lock, &i.step});
+  }
   std::uint64_t to_tell = 0;
   for (const auto& stored : of->stored_intents) {
     r.partners.push_back(stored);
@@ -398,7 +405,9 @@ void transaction_manager::end(chain& c, chain::phase as) {
   c.state = as;
   for (auto& i : c.intents) {
     auto& lock = *i.lock;
-    lock.intents.erase(std::ranges::find(lock.intents, &i));
+    const auto at = std::ranges::find(lock.intents, &i);
+    assert_that(at != lock.intents.end(), "an intent holds its lock until its chain ends");
+    lock.intents.erase(at);
     lock.exclusive -= i.command ? 0U : 1U;
     if (as == chain::phase::aborted) reset_pending(lock);
     ++lock.released;
@@ -488,7 +497,8 @@ void transaction_manager::confirm(shard_id by, std::span<const storage::chain_id
     const auto at = shared_chains_.find(id);
     if (at == shared_chains_.end() || at->second->state != chain::phase::committed || (at->second->shards &= ~bit_of(by)) != 0) continue;
     const auto c = std::move(shared_chains_.extract(at).mapped());
-    verdicts_.erase(ended.emplace_back(c->verdict).id.sequence);
+    const auto erased = verdicts_.erase(ended.emplace_back(c->verdict).id.sequence);
+    assert_that(erased == 1, "a verdict is kept until all shards have confirmed it");
     for (const auto& answer : c->answers) answers.push_back(answer.lock());
   }
   held.unlock();
@@ -536,6 +546,7 @@ chain_ptr transaction_manager::join(const storage::chain_id& id, chain_age age, 
 std::optional<transaction_manager::stored_steps> transaction_manager::leave(chain& c, std::optional<storage::record_ref> reservation) {
   const std::lock_guard held(mutex_);
   stored_steps result;
+  assert_that(c.open_asks > 0, "each ask that has joined a chain leaves it once");
   --c.open_asks;
   if (!c.is_open()) return std::nullopt;
   if (has_root_here(c)) return result;

@@ -4,6 +4,17 @@
 // commit appends all steps at once. Otherwise the intent is stored before its reply leaves, and stays until the root's shard sends a
 // verdict. Only the root ends a chain.
 //
+// Why a chain is whole or absent after any crash, and whatever messages are lost:
+// - The root's record is the only commit point. It is appended only after every partner in another shard has voted, and a vote says that
+//   its intents are durable. So each step of a committed chain can still be recorded.
+// - The verdict is part of that record. It leaves only when that is durable, and is repeated until each partner has confirmed it.
+// - An abort needs no record: a chain that its root's shard does not know has not committed, or was confirmed by all. Its id has the epoch
+//   of its leader, so no later chain is taken for it. Only a leader that has committed since that epoch answers (ask_client.cpp).
+// - A partner never drops a stored intent by itself, and recovers its locks before it takes any command.
+//
+// Why chains are serializable: a lock is held until its chain ends, and the intents of different chains share one only if all may overlap.
+// A step whose state has changed since its decision is decided again before it is recorded.
+//
 // One per shard; thread-safe, and outlives all actors. It holds no mutex while it runs an author's code.
 #pragma once
 

@@ -21,9 +21,9 @@ namespace {
 constexpr std::int64_t answer_grace_ms = 1000;  // as over HTTP: the engine's own answer at the deadline tells more
 constexpr std::chrono::milliseconds deadline_check_interval{50}, request_timeout_max = std::chrono::hours(1);
 
-detail::client_port::rows versioned(std::vector<stored_row> found, bool is_replayed = false) {
+detail::client_port::rows versioned(std::vector<stored_row> found) {
   detail::client_port::rows all;
-  for (auto& r : found) all.push_back({std::move(r.row), r.id, r.version, is_replayed});
+  for (auto& r : found) all.push_back({std::move(r.row), r.id, r.version});
   return all;
 }
 
@@ -252,7 +252,9 @@ void node_client::ask(const node_link::ports& node, const job_ptr& j, std::optio
       if (a.refused) span.note = name_of(a.refused->kind);
       traces->record(std::move(span));
     }
-    a.refused ? self->finish(number, std::move(*a.refused)) : self->finish(number, versioned({std::move(a.resource)}, a.replayed));
+    if (a.refused) return self->finish(number, std::move(*a.refused));
+    auto& [id, version, row, created] = a.resource;
+    self->finish(number, detail::client_port::rows{{std::move(row), id, version, a.replayed, std::move(a.children)}});
   });
 }
 

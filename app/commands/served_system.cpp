@@ -75,7 +75,7 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
     telemetry::redact_notifications(storage::forgotten_notifications(data, system));
   };
   o.log.purge.on_error = [](const std::string& why) {
-    telemetry::log(telemetry::level::error, "cannot update a file for the erasure of personal data", {{"reason", why}});
+    telemetry::log(telemetry::level::error, "cannot purge deleted data from a file", {{"reason", why}});
   };
   o.log.on_failure = [fail = failure_handler(system, shared)](const std::string& why) {
     telemetry::log(telemetry::level::error, "the data file could not be written; the node stops and recovers from disk", {{"reason", why}});

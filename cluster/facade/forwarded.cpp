@@ -15,7 +15,7 @@ enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FRO
 
 // Which of a message's optional parts follow. FROZEN
 enum : std::uint8_t { has_id = 1, has_version = 2, has_read_only = 4, has_key = 8, has_state = 16, is_fact = 32, has_owners = 64 };
-enum : std::uint8_t { is_remote = 1, is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16 };
+enum : std::uint8_t { is_remote = 1, is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16, has_children = 32 };
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
 
@@ -77,6 +77,10 @@ command_response read_answer(wire::reader& in, std::uint8_t flags, const type_ca
     a.resource.row = decode_value(in, types, newer_data::skip_fields);
   }
   if ((flags & has_pending_shards) != 0) decoder{in}(a.pending_shards);
+  for (auto left = (flags & has_children) != 0 ? in.varint() : 0; left > 0; --left) {
+    auto& child = a.children.emplace_back();
+    decoder{in}(child.collection, child.id);
+  }
   return a;
 }
 
@@ -203,7 +207,8 @@ std::string encode(const forwarded_response& a) {
   const auto& row = a.answer.resource;
   const auto flags = static_cast<std::uint8_t>(flag(a.not_leading, is_remote) | flag(refused.has_value(), is_refused) |
                                                flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row) |
-                                               flag(!a.answer.pending_shards.empty(), has_pending_shards));
+                                               flag(!a.answer.pending_shards.empty(), has_pending_shards) |
+                                               flag(!a.answer.children.empty(), has_children));
   auto out = encode(message_kind::answer, a.number, a.term, flags);
   if (refused) put_rejection(out, *refused);
   if (row.row) {
@@ -211,6 +216,8 @@ std::string encode(const forwarded_response& a) {
     encode_value(row.row, out);
   }
   if (!a.answer.pending_shards.empty()) encoder{out}(a.answer.pending_shards);
+  if (!a.answer.children.empty()) encoder{out}(a.answer.children.size());
+  for (const auto& child : a.answer.children) encoder{out}(child.collection, child.id);
   return out;
 }
 

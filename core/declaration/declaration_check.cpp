@@ -237,16 +237,16 @@ class declaration_check {
       report(it + "so child_of must name an integer field of its state");
     if (c.key_of) report(it + "so it is found by its number; remove keyed_by");
     const auto refuse = [&](const record_type& command, const std::string& sender) {
-      report(it + "so only a policy on an event of its parent can create it; " + sender + " cannot send '" + std::string(command.name) +
-             "'");
+      report(it + "so only a policy on an event of its parent can send '" + std::string(command.name) + "'; give " + sender +
+             " another command");
     };
     for (const auto& v : c.resource->verbs) {
-      if (v.on == verb::create || c.creates_child(*v.command)) refuse(*v.command, "a request");
+      if (c.creates_child(*v.command)) refuse(*v.command, "the request");
       if (v.action == parent.resource->singular) report(it + "so it has a link called '" + v.action + "'; rename that action");
     }
     for (const auto* const command : c.placed_commands) {
-      if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.may_ask(*command); })) refuse(*command, "an ask");
-      if (std::ranges::count(system_.schedules, command, &schedule_declaration::command) > 0) refuse(*command, "a schedule");
+      if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.may_ask(*command); })) refuse(*command, "the ask");
+      if (std::ranges::count(system_.schedules, command, &schedule_declaration::command) > 0) refuse(*command, "the schedule");
       if (std::ranges::count(system_.sweeps, command, &sweep_declaration::command) > 0) refuse(*command, "tell_all");
     }
     for (const auto& p : system_.policies) {
@@ -295,7 +295,7 @@ class declaration_check {
     };
     check_list(c.keyed_commands, "keyed_by");
     check_list(c.placed_commands, "placed_by or lives_with");
-    if (!c.placement_hash) return;
+    if (!c.placement_hash || c.parent) return;  // an aggregate without a parent may live anywhere
     auto addressing = c.keyed_commands;
     for (const auto& v : c.resource->verbs)
       if (v.on == verb::create) addressing.push_back(v.command);

@@ -153,6 +153,7 @@ std::optional<std::uint64_t> home_of_sample(const context_declaration& context, 
   constexpr std::string_view text = "sample";
   const auto* const own = context.state->find(key.name);
   if (own == nullptr || own->kind != key.kind || !context.placement_hash) return std::nullopt;
+  if (context.parent && std::ranges::count(context.resource->verbs, verb::create, &verb_declaration::on) > 0) return std::nullopt;
   const bool is_text = key.kind == field_kind::text;
   const auto home = context.placement_hash(value::defaults_of(*context.state).with(*own, is_text ? scalar(text) : scalar(number)));
   // NOLINTNEXTLINE(misc-redundant-expression): the hash differs from the number

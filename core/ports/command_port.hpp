@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include <crema/child_address.hpp>
 #include <crema/placement.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
@@ -41,6 +42,7 @@ struct command_response {
   bool replayed = false;             ///< the stored response for the same idempotency key
   /// The shards that have not confirmed their step of the chain, or their copy of a change of reference data.
   std::vector<shard_id> pending_shards = {};
+  std::vector<child_address> children = {};  ///< that the aggregate's events create
 };
 
 /// Called exactly once, from any thread, after everything the answer depends on is durable. Must not block or throw.

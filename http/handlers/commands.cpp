@@ -24,6 +24,15 @@ namespace {
 // decision, so a retry of a completed request gets its original response although the version has changed.
 constexpr auto nobodys_version = std::numeric_limits<std::uint64_t>::max();
 
+constexpr std::size_t linked_children_max = 20;  // proxies refuse a response whose headers exceed 4 KiB
+
+std::string links_to(const std::vector<child_address>& children, const std::string& base) {
+  std::vector<page_link> links;
+  for (std::size_t i = 0; i < std::min(children.size(), linked_children_max); ++i)
+    links.push_back({"related", base + "/" + children[i].collection + "/" + std::to_string(children[i].id)});
+  return link_header(links);
+}
+
 // Lists the accepted formats as RFC 9110 (15.5.16) and RFC 5789 (2.2) specify.
 std::optional<problem> refuse_media(const request& r) {
   problem p{problem_code::unsupported_media_type, {}};
@@ -276,6 +285,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
     note_applied_wait(result, plan.wait_s);
   }
   if (answer.replayed) result.header("Idempotency-Replayed", "true");
+  if (!answer.children.empty()) result.header("Link", links_to(answer.children, std::string(s.base(r))));
   if (!answer.pending_shards.empty()) {
     std::string shards;
     for (const auto shard : answer.pending_shards) shards.append(shards.empty() ? "" : ", ").append(std::to_string(shard));
@@ -288,7 +298,9 @@ std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_p
   if (plan.wait_s == 0 || answer.refused || r.verb == method::remove || !answer.resource.row) return std::nullopt;
   if (!satisfies(answer.resource, *plan.entry->context, "pending", plan.entry->context->is_pending)) return std::nullopt;
   return wait_plan{plan.entry->context, answer.resource, plan.wait_s, [&s, &r, &plan, answer](const std::optional<stored_row>& now) {
-                     return answered(s, r, plan, {std::nullopt, now.value_or(answer.resource), answer.replayed, answer.pending_shards});
+                     auto latest = answer;
+                     if (now) latest.resource = *now;
+                     return answered(s, r, plan, latest);
                    }};
 }
 

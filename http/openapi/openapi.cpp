@@ -43,7 +43,7 @@ json shared_headers() {
   add("Idempotency-Replayed", one_of({"true"}), "This is the stored response to an earlier request with the same Idempotency-Key.");
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"), "The shards that have not confirmed their part of this change yet.");
   add("Preference-Applied", text, "`wait=` and the maximum wait that was applied, in seconds.");
-  add("Link", text, "Other pages (RFC 8288): first, prev, next and last, if they exist.");
+  add("Link", text, "RFC 8288. Of a list: its pages first, prev, next and last. Of a change: the children that it creates, as related.");
   add("Crema-Stale-Shards", text, "These shards are unavailable: `0, 3`. Their rows are from a copy, which may lack their last changes.");
   add("Crema-Missing-Shards", text, "The response lacks the data of these shards, which are unavailable: `0, 3`.");
   add("Crema-History", text, "The history id of the offsets. Every restore or recovery starts a new history.");

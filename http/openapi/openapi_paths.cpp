@@ -311,10 +311,10 @@ void add_collection(json& document, const system_declaration& system, const reso
 }
 
 // To each operation that changes the collection.
-void add_pending_shards(json& paths, const resource_declaration& r) {
-  const auto add = [](json& o) {
+void add_response_header(json& paths, const resource_declaration& r, const char* name) {
+  const auto add = [name](json& o) {
     for (const auto* status : {"200", "201", "204"})
-      if (o["responses"].contains(status)) o["responses"][status]["headers"]["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
+      if (o["responses"].contains(status)) o["responses"][status]["headers"][name] = header_ref(name);
   };
   const auto all = "/" + r.collection, item = all + "/{id}";
   for (const auto& [on, method] : verb_methods)
@@ -716,7 +716,9 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& c : system.contexts)
     if (c.resource && c.is_pending) add_waiting(document["paths"], *c.resource);
   for (const auto& c : system.contexts)
-    if (c.resource) add_pending_shards(document["paths"], *c.resource);
+    if (c.resource) add_response_header(document["paths"], *c.resource, "Crema-Pending-Shards");
+  for (const auto& c : system.contexts)
+    if (c.parent) add_response_header(document["paths"], *system.contexts[c.parent->context].resource, "Link");
   for (const auto& c : system.contexts)
     if (c.is_reference_data) add_stale_shards(document["paths"], *c.resource);
   for (const auto& v : system.views) add_collection(document, system, v.resource, "A view: read only.");

@@ -141,9 +141,9 @@ void append_resource(std::string& out, const resource_entry& entry, std::string_
   href();
   links.append("\"},\"").append(entry.declared->singular);
   href();
-  if (entry.parent != nullptr) {
+  if (const auto parent = entry.parent != nullptr ? entry.context->placement_hash(row.row).value() : 0; parent != 0) {
     links.append("\"},\"").append(entry.parent->singular).append("\":{\"href\":\"").append(base).append("/");
-    links.append(entry.parent->collection).append("/").append_number(entry.context->placement_hash(row.row).value());
+    links.append(entry.parent->collection).append("/").append_number(parent);
   }
   for (const auto& a : entry.actions) {
     if (a.declared->is_possible && !satisfies(row, *entry.context, a.declared->action, a.declared->is_possible)) continue;

@@ -22,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include <crema/child_address.hpp>
 #include <crema/received_event.hpp>
 #include <crema/record.hpp>
 #include <crema/request_options.hpp>
@@ -54,8 +55,9 @@ template <class Row>
 struct versioned_row {
   Row row;
   std::uint64_t id = 0;
-  std::uint64_t version = 0;  ///< of an aggregate: the number of its events
-  bool is_replayed = false;   ///< it is the stored result for the same idempotency key
+  std::uint64_t version = 0;              ///< of an aggregate: the number of its events
+  bool is_replayed = false;               ///< it is the stored result for the same idempotency key
+  std::vector<child_address> children{};  ///< of a command's result: those that its events create
 };
 
 /// Receives events while it exists. Its end waits for a running handler, and stores the position.
@@ -159,7 +161,7 @@ class system_client {
 
   template <class Row>
   static versioned_row<Row> typed(const versioned_row<value>& r) {
-    return {*r.row.as<Row>(), r.id, r.version, r.is_replayed};
+    return {*r.row.as<Row>(), r.id, r.version, r.is_replayed, r.children};
   }
   template <class Row>
   static void convert(const detail::client_port::rows& found, const callback<versioned_row<Row>>& done) {

@@ -136,6 +136,7 @@ void backup_writer::send_sample(std::uint64_t now_ms) {
   const auto commits = parts_.commits.after(start, object_bytes);
   if (start >= diverged_tip_ || !commits || commits->empty()) return;
   const commit_batch sample{.end = start + commits->size(), .start = start, .at_ms = now_ms, .id = parts_.random(), .writer = parts_.id};
+  assert_that(sample.is_sample() && !chain().tip, "a refused writer extends no chain");
   put(sample.key(), batch_content(*commits));
   sampled_end_ = sample.end;
 }
@@ -181,6 +182,7 @@ void backup_writer::check_store(std::uint64_t now_ms) {
 }
 
 void backup_writer::begin_chain(std::uint64_t now_ms) {
+  assert_that(!diverged_tip_ || chain().tip, "no writer begins its first chain while the backup has commits that it lacks");
   const auto end = parts_.commits.held().end;
   const commit_batch first{end, end, now_ms, parts_.random(), 0, own_digest(end).value_or(0), 0, 0, parts_.id};
   put(first.key(), {});
@@ -267,6 +269,7 @@ void backup_writer::append(const chain_state& to, const commit_buffer::write_set
   parts_.commits.drop_before(next.end);
   {
     const std::lock_guard lock(mutex_);
+    assert_that(chain_.number == to.number && chain_.tip->id == tip.id, "only the sending thread extends the chain");
     chain_.tip = next;
     if (reaches_base) chain_.next_base.reset();
     if (reaches_base && !chain_.is_broken) chain_.has_lost_objects = false;

@@ -2,6 +2,13 @@
 //
 // It continues the stored chain if that agrees with its buffer. Otherwise it begins a new chain, which needs a new base backup.
 // It begins none while the backup ends with commits that this node does not have. After a conflict, it sends on, but removes nothing.
+//
+// Why a restore gets a state that the shard once had, although uploads fail, listings lag, and two nodes may write:
+// - No batch is overwritten. Each attempt has a new key and names its parent, so a second writer or a failed attempt makes a branch.
+// - A batch has every commit after its parent's end. The buffer keeps commits until the store has accepted them, or the chain ends.
+// - A batch names a base backup only after all of its parts are listed, and the chain has reached its index.
+// - Expiry removes only what the best complete chain does not need. Another writer's base backup gets an hour to be named.
+//
 // One thread calls send_commits(), and another one the rest. They block, and throw std::runtime_error; a later call tries again.
 #pragma once
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "actors/supervision/services.hpp"
+#include "config/registry.hpp"
 #include "config/text_formats.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -114,6 +115,37 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
   return f;
 }
 
+std::vector<std::string> chosen_limits(const actors::runtime_settings& chosen, const system_declaration& system) {
+  std::vector<std::string> all;
+  const auto add = [&](const std::string& name, std::int64_t is, std::int64_t by_default) {
+    if (is != by_default) all.push_back(name + "=" + std::to_string(is));
+  };
+  const actors::runtime_settings usual;
+  add("runtime.askTimeoutMs", chosen.ask_time_limit.count(), usual.ask_time_limit.count());
+  add("runtime.mailboxMax", chosen.mailbox_max, usual.mailbox_max);
+  add("runtime.activeMax", static_cast<std::int64_t>(chosen.active_max), static_cast<std::int64_t>(usual.active_max));
+  add("runtime.idleMs", chosen.idle.count(), usual.idle.count());
+  add("runtime.restartIntensity", chosen.restart_intensity, usual.restart_intensity);
+  for (const auto& c : system.contexts) {
+    const auto& own = chosen.contexts.at(c.name);
+    add(c.name + ".slow.maxMs", own.slow_max.count(), 0);
+    const auto is_asked_by = [&](const context_declaration& asker) {
+      return std::ranges::any_of(asker.asks, [&](const auto* command) { return c.handler_of(*command) != nullptr; });
+    };
+    if (!c.service && std::ranges::none_of(system.contexts, is_asked_by)) continue;
+    const auto bulkhead = c.service ? actors::service_bulkhead : actors::bulkhead_settings();
+    const auto section = (c.service ? c.name : c.bulkhead) + ".bulkhead.";
+    add(section + "maxConcurrent", own.bulkhead.concurrent_max, bulkhead.concurrent_max);
+    add(section + "maxQueued", own.bulkhead.queued_max, bulkhead.queued_max);
+    add(section + "callTimeoutMs", own.bulkhead.call_timeout.count(), bulkhead.call_timeout.count());
+    add(section + "openMs", own.bulkhead.open_time.count(), bulkhead.open_time.count());
+  }
+  for (const auto& s : system.settings)
+    if (const auto& is = chosen.system.at(s.name); is != s.default_value)
+      all.push_back(s.name + "=" + config::value_text(std::visit([](const auto& v) { return config::setting(v); }, is)));
+  return all;
+}
+
 system_declaration declare(const workload& s, const run_plan& plan) {
   auto system = s.declare();
   if (plan.ignores_placements) remove_placements(system);
@@ -148,6 +180,7 @@ class seeded_run {
       out_.conflicts = decisions_.conflicts(system_);
       out_.cases = external_world_.cases();
     } catch (const storage::storage_error& e) { out_.found.add("the stored data cannot be read: ", e.what()); }
+    if (!out_.found.none()) out_.limits = chosen_limits(furniture_.node, system_);
     return std::move(out_);
   }
 

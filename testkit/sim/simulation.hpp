@@ -38,7 +38,8 @@ struct run_plan {
 
 struct run_result {
   violations found;
-  std::uint64_t hash = 0;  ///< of every journal record, every request and every answer
+  std::vector<std::string> limits;  ///< of a run that fails: "NAME=VALUE" for each setting that the seed chose, unless it is the default
+  std::uint64_t hash = 0;           ///< of every journal record, every request and every answer
   std::uint64_t requests = 0, granted = 0, records = 0, steps = 0, lives = 0;
   std::vector<fault> fired_faults;
   std::map<std::string, std::uint64_t> cases;             ///< counts of the cases that external services saw

@@ -8,6 +8,10 @@ namespace crema::club::children_test {
 using namespace std::chrono_literals;
 using Catch::Contains;
 
+static system_declaration with_walk_ins() {
+  return declaration({.more = [](auto&, auto& visits) { visits.template handles<walk_in>().template on_create<walk_in>(); }});
+}
+
 TEST_CASE("children: given a crash at any step, then each event has exactly one child, and no number is used twice") {
   const bool is_stopped = GENERATE(false, true);
   for (int steps = 0, left = 1; left > 0; ++steps) {
@@ -45,6 +49,46 @@ TEST_CASE("children: in every layout, they are created, get messages, and keep t
   for (const auto& [id, v] : all.rows<visit>("visit"))
     CHECK_FALSE(all.owning_shard("visit", id).ask("visit", id, add_guest{"Dee"}).refused);
   all.check_at_rest();
+}
+
+TEST_CASE("children: in every layout, parents and requests never take the same number, and each response names its aggregate") {
+  const auto in = GENERATE(testing::layouts());
+  testing::stepped_shards all(with_walk_ins(), {}, in);
+  const auto ann = all.shard_of("member", placement_hash("Ann")).ask("member", {}, join{"Ann", 1}).resource.id;
+  std::map<std::uint64_t, std::int64_t> parents;
+  for (std::uint8_t round = 1; round <= 4; ++round) {
+    const idempotency_key key{{round}, 1};
+    all.intercepts = [](const actors::message_batch&) { return true; };  // the child's shard has not heard of it
+    const auto children = all.owning_shard("member", ann).ask("member", ann, check_in{}, key).children;
+    REQUIRE(children.size() == 1);
+    CHECK(children[0].collection == "visits");
+    CHECK(parents.emplace(children[0].id, ann).second);
+    for (std::uint64_t home = 0; home < 2; ++home)
+      CHECK(parents.emplace(all.shard_of("visit", home).ask("visit", {}, walk_in{"Cy"}).resource.id, 0).second);
+    all.intercepts = {};
+    if (round == 1) all.crash();
+    if (round == 2) all.restore(all.size() == 1 || in.is_split ? all.size() : 3);
+    all.wait(1s);
+    CHECK(all.owning_shard("member", ann).ask("member", ann, check_in{}, key).children == children);
+  }
+  std::map<std::uint64_t, std::int64_t> found;
+  for (const auto& [id, v] : all.rows<visit>("visit")) found[id] = v.member_id;
+  CHECK(found == parents);
+  all.check_at_rest();
+}
+
+TEST_CASE("children: given a message to a number that no parent has allocated, then it creates nothing") {
+  const auto stray = [](system_builder& s, auto& visits) {
+    visits.template handles<walk_in>().template on_create<walk_in>();
+    s.whenever<joined>().tell<add_guest>().at([](const joined&) { return 1; });
+  };
+  testing::stepped_shards all(declaration({.more = stray}), {}, {1, true});
+  all.run_until_idle();
+  REQUIRE(all.shard_of("visit").ask("visit", {}, walk_in{"Cy"}).resource.id == 2);
+  all.shard_of("member").ask("member", {}, join{"Ann", 1});
+  all.wait(1s);
+  CHECK(all.rows<visit>("visit").size() == 1);
+  CHECK(all.rows_in(storage::table::deadletters) == 1);
 }
 
 TEST_CASE("children: given restores into other numbers of shards, then old, pending and new ones are beside their parents") {
@@ -101,11 +145,11 @@ TEST_CASE("children: given a policy that names another parent, then the request 
 TEST_CASE("children: a declaration that would confuse their numbers is refused") {
   const auto with = [](const decltype(edition::more)& more) { return declaration({.more = more}); };
   using visits = context_builder<visit>;
-  CHECK_THROWS_WITH(with([](auto&, visits& v) { v.on_create<begin_visit>(); }), Contains("a request cannot send 'begin_visit'"));
-  CHECK_THROWS_WITH(with([](auto&, visits& v) { v.asks<begin_visit>(); }), Contains("an ask cannot send"));
+  CHECK_THROWS_WITH(with([](auto&, visits& v) { v.on_create<begin_visit>(); }), Contains("'begin_visit'; give the request another"));
+  CHECK_THROWS_WITH(with([](auto&, visits& v) { v.asks<begin_visit>(); }), Contains("give the ask another"));
   CHECK_THROWS_WITH(with([](auto&, visits& v) { v.on_action<add_guest>("member"); }), Contains("rename that action"));
   CHECK_THROWS_WITH(with([](system_builder& s, auto&) { s.whenever<visit_began>().tell<begin_visit>(); }),
-                    Contains("'VisitBegan' cannot send"));
+                    Contains("'VisitBegan' another command"));
   CHECK_THROWS_WITH(with([](system_builder& s, auto&) { s.whenever<joined>().tell<add_guest>(); }), Contains("add .at(…) to 'add_guest'"));
   CHECK_THROWS_WITH(with([](system_builder& s, auto&) { s.whenever<guest_added>().tell<check_in>(); }),
                     Contains("add .at(…) to 'check_in'"));

@@ -6,6 +6,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/tables/history.hpp"
+#include "tests/actors/club.hpp"
 #include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 #include "tests/support/theater.hpp"
@@ -136,6 +137,20 @@ TEST_CASE("recovery: given a shard that has run many times unseen by its partner
   c.wait(2s);
   c.place();
   CHECK(orders.failed_with.empty());
+}
+
+TEST_CASE("recovery: given a parent's shard that has lost records, then the numbers of their children are not used again") {
+  testing::stepped_shards c(club::declaration(), {}, {1, true});
+  auto& members = c.shard_of("member");
+  c.wait(1s);
+  members.ask("member", {}, club::join{"Ann", 1});
+  const auto earlier = image_of(members);
+  const auto lost = members.ask("member", 1, club::check_in{}).children.at(0);
+  c.wait(1s);
+  put_back(members, earlier);
+  recover(members);
+  c.wait(3s);
+  CHECK(members.ask("member", 1, club::check_in{}).children.at(0).id > lost.id);
 }
 
 TEST_CASE("recovery: given lost orders, then their numbers are not used again, and their payments are open items") {

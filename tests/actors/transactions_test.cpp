@@ -87,6 +87,8 @@ step rent_locker(std::int64_t key) { return {{instruction{"rent", 0, key}}}; }
 step change_by_timer(std::int64_t at, std::int64_t by) { return {{instruction{"timer", at, by}}}; }
 /// The account `at` asks the account `to` in its turn.
 step forward(std::int64_t at, std::int64_t to, std::int64_t sum) { return {{instruction{"forward", at, sum, to}}}; }
+/// Asks the accounts `at`, `at + stride` and `at + 2 * stride` at once.
+step change_three(std::int64_t at, std::int64_t stride, std::int64_t by) { return {{instruction{"three", at, by, stride}}}; }
 step look_at(std::int64_t at) { return {{instruction{"look", at}}}; }
 /// The root's clerk answers after `clerk_time`.
 const step approval{{instruction{"approve"}}}, refusal{{instruction{"decline"}}};
@@ -100,6 +102,7 @@ result<outcome> ask_for(const step& s) {
   if (s.verb == "tally") return ask<tally>(amount{s.amount}).at(s.at);
   if (s.verb == "stamp") return ask<stamp>(amount{s.amount}).at(s.at);
   if (s.verb == "stamp twice") return ask_all(ask<stamp>(amount{s.amount}).at(s.at), ask<stamp>(amount{2 * s.amount}).at(s.at));
+  if (s.verb == "three") return ask_each(std::array{0, 1, 2}, [&](int i) { return ask(changing(s.amount)).at(s.at + i * s.next); });
   if (s.verb == "rent") return ask<rent>(amount{s.amount});
   if (s.verb == "timer") return ask(changing(s.amount, {}, 100ms)).at(s.at);
   if (s.verb == "forward") return ask(changing(-s.amount, {change(s.next, s.amount)})).at(s.at);
@@ -394,6 +397,33 @@ TEST_CASE("transactions: only its deadline ends a request that waits, and durabl
   b.pass(3s);
   CHECK(b.settle() == by_account{{1, -1}, {2, 6}, {3, -3}});
   CHECK(outcome_of(holder) == "ok");
+}
+
+TEST_CASE("transactions: a chain is not refused for the room that its own asks take") {
+  actors::runtime_settings tiny;
+  tiny.mailbox_max = 1;
+  const auto stride = GENERATE(0, 1);
+  if (stride != 0) tiny.contexts["account"].bulkhead = {.concurrent_max = 1, .queued_max = 0};
+  bank b(each_layout(), tiny);
+  b.begin(1, changing(-3, {change_three(2, stride, 1)}, 100ms));
+  CHECK(b.settle() == (stride == 0 ? by_account{{1, -3}, {2, 3}} : by_account{{1, -3}, {2, 1}, {3, 1}, {4, 1}}));
+}
+
+TEST_CASE("transactions: a chain that can never fit into a bulkhead fails with the limit's name, and is not retried for ever") {
+  actors::runtime_settings tiny;
+  auto& accounts = tiny.contexts["account"];
+  accounts.bulkhead = {.concurrent_max = 1, .queued_max = 0, .call_timeout = 100ms};
+  const bool is_nested = GENERATE(false, true);
+  bank b(1, tiny);
+  if (!is_nested) b[0].shared().contexts[0].settings.slow_min = b[0].shared().contexts[0].settings.slow_max = 60ms;
+  const auto too_much = is_nested ? forward(2, 3, 1) : change_three(2, 1, 1);
+  const auto sent = b.begin(1, changing(0, {too_much}));
+  b.pass(1s);
+  CHECK_THAT(outcome_of(sent), Contains("Raise account.bulkhead.maxConcurrent, which is 1."));
+  b.begin(1, changing(0, {too_much}, 100ms));
+  b.pass(5s);
+  CHECK(b.rows_in(storage::table::deadletters) == 1);
+  CHECK(b.gains().empty());
 }
 
 TEST_CASE("transactions: of two chains that wait for each other, the younger runs again unseen, and both succeed") {

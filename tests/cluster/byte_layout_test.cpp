@@ -70,6 +70,10 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   const auto pending = encode(forwarded_response{300, 9, false, {{}, {}, false, {0, 3}}});
   check_hex(pending, "02 ac02 09 10 02 00 03");
   CHECK(std::get<forwarded_response>(decode_forwarded(pending, {})).answer.pending_shards == std::vector<shard_id>{0, 3});
+  const std::vector<child_address> children{{"a", 300}};
+  const auto of_parent = encode(forwarded_response{300, 9, false, {{}, {}, false, {}, children}});
+  check_hex(of_parent, "02 ac02 09 20 01 0161 ac02");
+  CHECK(std::get<forwarded_response>(decode_forwarded(of_parent, {})).answer.children == children);
 }
 
 TEST_CASE("layout: a replica's own metadata has the documented bytes") {

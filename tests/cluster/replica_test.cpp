@@ -42,7 +42,8 @@ struct three_replicas {
   void run() {
     for (int round = 0; round < 20; ++round) {
       for (auto& [id, r] : all) r.advance();
-      for (const auto& m : std::exchange(sent, {})) all.at(m.to).receive(m.payload);
+      for (const auto& m : std::exchange(sent, {}))
+        if (m.to != silent) all.at(m.to).receive(m.payload);
     }
   }
   void put(std::string_view key, std::uint64_t decided_in = 0) {
@@ -109,6 +110,7 @@ struct three_replicas {
   }
 
   testing::scratch_disk scratch;
+  replica_id silent = 0;  ///< it receives nothing
   std::vector<message> sent;
   std::vector<outgoing> snapshots;
   std::optional<proposal_result> last_result;
@@ -204,20 +206,32 @@ TEST_CASE("damage: a snapshot is verified before it is sent") {
   CHECK(t.leader().is_damaged() == is_damaged);
 }
 
-TEST_CASE("snapshot: the log is retained during the transfer, and as long again") {
+TEST_CASE("snapshot: the log is retained during the transfer, and as long again, unless all members have caught up") {
   three_replicas t({{1, 2}});
-  REQUIRE(t.leader().agreement().change_members({1, 2}, {3}));
+  t.add_learner();
+  t.silent = 3;
+  t.put("b");
   t.run();
+  t.leader().state().trim();
+  const auto log = t.leaders_log->segments();
+  const auto purge = log->begin_purge();
   const auto is_retained_after = [&](int ticks) {
     for (; ticks > 0; --ticks, t.run()) t.leader().tick();
-    return t.leaders_log->segments()->retains();
+    t.put("c");
+    t.run();
+    t.leader().state().trim();
+    return !log->finish_purge(purge);
   };
   CHECK(is_retained_after(2000));
-  REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
-  t.run();
   t.leader().report_snapshot(3, true);
-  CHECK(is_retained_after(1990));
-  CHECK_FALSE(is_retained_after(20));
+  SECTION("its receiver is still behind") {
+    CHECK(is_retained_after(1990));
+    CHECK_FALSE(is_retained_after(20));
+  }
+  SECTION("no member is behind") {
+    REQUIRE(t.leader().agreement().change_members({1, 2}, {}));
+    CHECK_FALSE(is_retained_after(3));
+  }
 }
 
 TEST_CASE("damage: a replica is copied after all if its shard cannot commit otherwise") {

@@ -41,7 +41,9 @@ void tell(std::ostream& out, const tally& all, double seconds) {
 void tell_failure(std::ostream& out, const campaign& c, const workload& s, const run_plan& plan, const run_result& r) {
   out << "seed " << plan.seed << " of " << s.system << " fails:\n";
   for (const auto& text : r.found.all()) out << "  " << text << '\n';
-  out << "faults: " << to_text(plan.faults) << '\n' << "again:  " << replay_command(c, s, plan) << std::endl;
+  out << "limits:";
+  for (const auto& limit : r.limits) out << ' ' << limit;
+  out << "\nfaults: " << to_text(plan.faults) << '\n' << "again:  " << replay_command(c, s, plan) << std::endl;
   auto fewer = plan;
   fewer.faults = shrink(plan.faults, [&](const fault_list& some) {
     auto other = plan;

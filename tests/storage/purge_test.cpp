@@ -23,13 +23,14 @@ namespace fs = std::filesystem;
 
 const std::string secret = "ingeborg@example.com";
 
-std::unique_ptr<store> open_store(const fs::path& directory) {
+std::unique_ptr<store> open_store(const fs::path& directory, std::string* error = nullptr) {
   node_store_options o;
   o.state = {.map_bytes_max = 64U << 20U, .reserve_bytes = 0, .preallocate_bytes = 0};
   o.filter_bytes = 0;
   o.log.log = {.segment_bytes = 1024, .kept_bytes = 1024, .ahead = false};
   o.log.flush_in_background = false;
   o.log.new_log_id = 7;
+  if (error != nullptr) o.log.purge.on_error = [error](const std::string& why) { *error = why; };
   return open_node_store(directory, o);
 }
 
@@ -89,7 +90,7 @@ TEST_CASE("purge: data that were set aside are deleted, unless they had this pur
   CHECK(fs::exists(aside) == (had == 1));
 }
 
-TEST_CASE("purge: given a power cut or an error at any operation, then no commit is lost, and it completes after a restart") {
+TEST_CASE("purge: given a power cut or an error at any operation, then that is reported, no commit is lost, and it ends after a restart") {
   const int error = GENERATE(0, EIO, ENOSPC);
   std::uint64_t n = 1;
   for (bool has_fired = true; has_fired; ++n) {
@@ -97,12 +98,14 @@ TEST_CASE("purge: given a power cut or an error at any operation, then no commit
     crema::testing::scratch_disk d;
     bool is_acknowledged = false;
     {
-      const auto s = open_store(d.root / "data");
+      std::string reported;
+      const auto s = open_store(d.root / "data", &reported);
       erase_secret_and_request_purge(*s);
       const auto at = d.disk->operations() + n;
       error == 0 ? d.disk->cut_power_at(at) : d.disk->fail_operation(at, error);
       try {
-        purge(*s);
+        const bool is_purged = purge(*s);
+        CHECK((is_purged || !reported.empty()));
         commit(*s, {table::state, "later", "1"});
         is_acknowledged = true;
         s->trim();

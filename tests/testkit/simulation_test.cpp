@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
+#include "config/registry.hpp"
 #include "tests/support/environment_variable.hpp"
 #include "tests/support/systems.hpp"
 #include "tests/testkit/box_office.hpp"
@@ -118,6 +119,21 @@ TEST_CASE("kit: given timers without end, then the simulation stops at its limit
 TEST_CASE("kit: given a value for a setting, then the rules get it") {
   const auto planted = static_cast<std::int64_t>(bug::impure);
   CHECK(simulation(with(bug::none)).setting("bug", {planted}).seeds(1).try_run().seed == 1);
+}
+
+TEST_CASE("kit: given a seed that fails, then its report names the limits and settings that it chose") {
+  auto known = config::runtime_settings();
+  config::add_system(known, declare(bug::none));
+  simulation s(with(bug::impure));
+  s.setting("bug", {std::int64_t{0}}).invariant("it fails", [](const system_data&) { expect(false, "always"); });
+  std::string all;
+  for (int seed = 1; seed <= 12; ++seed) {
+    const auto report = s.replay("seed=" + std::to_string(seed) + " nodes=1 commands=1 faults=none").try_run();
+    REQUIRE(report.limits.back() == "bug=0");
+    for (const auto& limit : report.limits) CHECK((limit == "bug=0" || known.find(limit.substr(0, limit.find('='))) != nullptr));
+    all += to_string(report);
+  }
+  CHECK_THAT(all, Contains("  runtime.mailboxMax=2\n") && Contains("  payment.bulkhead.maxConcurrent="));
 }
 
 TEST_CASE("kit: given a mistake in the simulation's options, then the failure names it") {

@@ -4,6 +4,7 @@
 
 #include <crema/testing/test_node.hpp>
 #include "core/declaration/microservices.hpp"
+#include "tests/actors/club.hpp"
 #include "tests/testkit/depot.hpp"
 
 namespace crema::depot::system_client_test {
@@ -36,6 +37,25 @@ TEST_CASE("client: commands and reads give the state, by number and by key") {
     CHECK(client.read<stock>(nowhere).get().why().kind == rejection_kind::not_found);
     CHECK(client.send<stock>(nowhere, recount{}).get().why().kind == rejection_kind::not_found);
   }
+}
+
+TEST_CASE("client: a response names the children that its command creates, in C++ and over HTTP") {
+  auto system = club::declaration({.more = [](system_builder& s, context_builder<club::visit>& visits) {
+    visits.handles<club::walk_in>().on_create<club::walk_in>();
+    s.whenever<club::joined>().tell<club::begin_visit>(number_as<club::member_id>);
+  }});
+  if (GENERATE(false, true)) split_into_microservices(system, {});
+  test_node node(std::move(system), {.shards = GENERATE(shard_id{1}, shard_id{3})});
+  const auto ann = *node.client().send<club::member>(club::join{"Ann", 1}).get();
+  CHECK(std::cmp_equal(node.client().read<club::visit>(ann.children.at(0).id).get()->row.member_id, ann.id));
+
+  const std::string link(node.request("POST", "/members", R"({"name": "Bob", "amount": 1})").header("Link").value());
+  REQUIRE_THAT(link, Catch::EndsWith(R"(>; rel="related")"));
+  const auto path = link.substr(0, link.find('>')).substr(link.find("/visits/"));
+  CHECK_THAT(node.request("GET", path).body, Contains(R"("member":{"href")"));
+  const auto alone = node.request("POST", "/visits", R"({"name": "Cy"})");
+  CHECK(alone.status == 201);
+  CHECK_THAT(alone.body, !Contains(R"("member":{"href")"));
 }
 
 TEST_CASE("client: a rejection is that of the HTTP API") {

@@ -50,6 +50,7 @@ struct simulation_report {
   std::vector<std::string> violations;             ///< one sentence for each check that failed; empty if the simulation passed
   std::uint64_t seed = 0;                          ///< the seed that failed; 0 if none did
   std::string replay;                              ///< its smallest run that still fails, for replay() or CREMA_REPLAY
+  std::vector<std::string> limits;                 ///< the limits and settings that the seed chose, where they are not the defaults
   std::vector<std::string> requests;               ///< the commands of that run, each with its answer
   std::vector<std::string> events;                 ///< that run's events
   std::vector<std::string> services;               ///< that run's traffic with external services

@@ -446,7 +446,7 @@ class divided_shards {
     const auto& context = system_.contexts[r.subject.context];
     const auto& key = r.dead_lettered ? r.dead_lettered->idempotency : r.idempotency;
     const bool creates = is_dead_creation(r) || (!r.events.empty() && r.version == r.events.size());
-    if (!key || !creates || context.key_of || context.placement_hash) return;
+    if (!key || !creates || context.key_of || (context.placement_hash && !context.parent)) return;
     const std::string bytes(as_bytes(key->key));
     keys_.erase(bytes);  // it may have expired, and was used again
     if (home != shard_of_key(*key, context.microservice.shards(shards_))) keys_.emplace(bytes, home);

@@ -106,6 +106,7 @@ shared_log::ticket shared_log::append_owned(owned_entry entry) {
 
 bool shared_log::is_durable(ticket upto, const waker& wake) {
   std::unique_lock lock(mutex_);
+  assert_that(upto <= last_, "only a queued entry is awaited");
   if (upto <= durable_) return true;
   if (failure_) std::rethrow_exception(failure_);
   if (loop_) waiting_.emplace_back(upto, wake);
@@ -132,6 +133,7 @@ bool shared_log::write_queued() {
   const auto entries = std::exchange(queued_, {});
   const auto upto = last_;
   auto failure = failure_;
+  assert_that(failure || durable_ + entries.size() == upto, "each write continues from the last durable entry");
   lock.unlock();
   bool has_compacted = false;
   if (!failure) try {
@@ -143,6 +145,7 @@ bool shared_log::write_queued() {
       log_->sync();
     } catch (const std::exception&) { failure = std::current_exception(); }
   lock.lock();
+  assert_that(failure || !failure_, "no entry becomes durable after a failed write");
   failure_ = failure;
   if (!failure) durable_ = upto;
   const auto is_still_waiting = [&](const auto& w) { return !failure && w.first > upto; };
@@ -156,14 +159,13 @@ bool shared_log::write_queued() {
   return has_compacted;
 }
 
-// Returns whether one has begun or ended.
-bool shared_log::finish_purges() {
+// Returns whether one has begun or ended. One that fails is tried again with the next entry.
+bool shared_log::finish_purges() try {
   std::unique_lock lock(mutex_);
   if (purges_.empty()) return false;
   const auto [stream, purge] = *purges_.begin();
   lock.unlock();
   if (purge == 0) {
-    if (segments()->retains()) return false;  // it would take the entries that the receiver of another shard's snapshot needs
     const auto begun = segments()->begin_purge();
     lock.lock();
     purges_[stream] = begun;
@@ -173,7 +175,11 @@ bool shared_log::finish_purges() {
   end_stream(stream);
   lock.lock();
   purges_.erase(stream);
+  has_purge_failed_ = false;
   return true;
+} catch (const std::exception& e) {
+  if (!has_purge_failed_.exchange(true)) options_.on_purge_error(e.what());
+  return false;
 }
 
 process::instant shared_log::step() try {
@@ -184,7 +190,7 @@ process::instant shared_log::step() try {
   const auto write = [&] { has_more = write_queued(); };
   has_entries ? run_sync_(write) : write();
   return has_more || finish_purges() ? process::event_loop::at_once : process::event_loop::when_woken;
-} catch (const std::exception&) {  // whoever waits for an entry is told; a purge is tried again with the next
+} catch (const std::exception&) {  // whoever waits for an entry is told
   return process::event_loop::when_woken;
 }
 

@@ -1,11 +1,17 @@
 // The write-ahead log of all shards of a node. Any thread queues entries; one loop writes and syncs all that have gathered
 // (docs/adr/0138).
 //
-// Each store has a stream of its own. A store that begins anew gets a new stream, so entries of its past never meet its present ones.
+// Why no store loses an entry that it was told is durable:
+// - Entries are written in the order of their tickets, and a ticket counts only after its sync. So a crash loses only a suffix.
+// - A failed write or sync fails all later tickets, too. The state of the disk is unknown then, and a second sync could hide that.
+// - Each store has a stream of its own. One that begins anew gets a new stream, so entries of its past never meet its present ones.
+// - A segment goes only when no stream needs it: each entry is released or durably copied, and none is retained for a snapshot. Only
+//   write_ahead_log decides that, so no purge of one store can take the entries of another.
 //
 // The files are opened on first use, when the caller has locked the data directory, and made with the first stream. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <exception>
 #include <filesystem>
@@ -53,8 +59,7 @@ class shared_log {
 
   /// Once no state refers to the stream any more, durably.
   void end_stream(std::uint16_t stream);
-  /// Likewise, but first removes its bytes from the disk, in the background, once nothing is retained for a snapshot. Throws
-  /// storage_error.
+  /// Likewise, but first removes its bytes from the disk, in the background. Throws storage_error.
   void purge_stream(std::uint16_t stream);
 
   ticket append(const log_entry& entry);
@@ -85,6 +90,7 @@ class shared_log {
   std::map<std::uint16_t, std::uint64_t> purges_;  // by stream; 0: not begun
   std::exception_ptr failure_;
 
+  std::atomic<bool> has_purge_failed_{false};  // and that was reported
   const std::shared_ptr<process::event_loop> loop_;
 };
 

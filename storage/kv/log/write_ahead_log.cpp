@@ -108,6 +108,14 @@ class segment_supply {
     changed_.notify_all();
     return next_ + (working_ ? 1 : 0);
   }
+  /// Throws storage_error (io) once it removes no segment any more.
+  void require_removals() {
+    const std::lock_guard guard(mutex_);
+    if (!keeps_spent_) return;
+    throw storage_error(storage_errc::io,
+                        with_program_name("An old log segment could not be removed; check the disk, and restart crema. It is in ") +
+                            directory_.string() + ".");
+  }
   /// False while take() would have to wait for the background thread.
   bool is_ready() {
     const std::lock_guard guard(mutex_);
@@ -327,11 +335,6 @@ class segmented_log final : public write_ahead_log {
     options_.on_purge();
   }
 
-  bool retains() const override {
-    const std::lock_guard guard(mutex_);
-    return !wanted_.empty();
-  }
-
   bool read(std::uint16_t stream, std::uint64_t from, const log_visitor& visit, std::uint64_t segments_max) const override {
     std::unique_lock lock(mutex_);
     std::vector<found_segment> segments;
@@ -354,7 +357,13 @@ class segmented_log final : public write_ahead_log {
 
   bool finish_purge(std::uint64_t purge) override {
     drop_released_segments();
-    if (list_segments(directory_).front().number < purge) return false;
+    std::unique_lock in_use(mutex_);
+    if (segments_.front().number < purge) return false;
+    in_use.unlock();
+    if (list_segments(directory_).front().number < purge) {
+      supply_->require_removals();
+      return false;
+    }
     sync_path(directory_);
     const std::lock_guard lock(compacting_);
     if (purge == purged_below_) supply_->set_recycling(true);
@@ -551,12 +560,13 @@ class segmented_log final : public write_ahead_log {
       const auto most = std::min(options_.kept_bytes, kept - std::min(kept, missing));
       std::erase_if(wanted_, [&](const auto& w) { return missing > 0 || kept > options_.kept_bytes + w.second.bytes_max; });
       auto first = segments_.begin();
-      for (; (kept > most && !is_wanted(*first)) || (kept > 0 && first->number < purged_below_); ++first) {
+      for (; kept > 0 && (kept > most || first->number < purged_below_) && !is_wanted(*first); ++first) {
         kept -= file_bytes(*first);
         spent.push_back(path_of(first->number));
       }
       segments_.erase(segments_.begin(), first);
       assert_that(!segments_.empty() && segments_.front().number <= durable_.segment, "the segment with the last durable entry stays");
+      assert_that(segments_.front().number <= live_.oldest_segment().value_or(end_.segment), "a segment with an unreleased entry stays");
     }
     if (!spent.empty()) supply_->give_back(spent);
   }

@@ -100,8 +100,6 @@ class write_ahead_log {
   /// `bytes_max` or disk space is low. Earlier calls stay in effect.
   virtual void retain_after(std::uint16_t stream, std::uint64_t index, std::uint64_t bytes_max) = 0;
   virtual void end_retention(std::uint16_t stream) = 0;
-  /// Whether retain_after() is in effect for any stream.
-  virtual bool retains() const = 0;
 
   /// Visits the stream's entries, without notes, from this index to the end that was durable at the call. Commits and releases may run
   /// concurrently. Returns false if the log lacks some entries; those visited are still correct and contiguous. Reading starts at the
@@ -111,10 +109,10 @@ class write_ahead_log {
                                   std::uint64_t segments_max = ~std::uint32_t{0}) const = 0;
 
   /// Begins to remove the bytes of all present entries from the disk. The next appends move on to a segment that was never used before.
-  /// Older segments are deleted once they are released, regardless of retention.
-  /// Returns the argument for finish_purge(). Entries that are not released by now may be copied.
+  /// Older segments are deleted once they are released, regardless of `kept_bytes`, but not while retain_after() wants one of their
+  /// entries. Returns the argument for finish_purge(). Entries that are not released by now may be copied.
   virtual std::uint64_t begin_purge() = 0;
-  /// Returns false while such a segment remains. Throws storage_error.
+  /// Returns false while such a segment remains. Throws storage_error, also if one could not be deleted.
   [[nodiscard]] virtual bool finish_purge(std::uint64_t purge) = 0;
 
   /// Those with a note or with unreleased entries.

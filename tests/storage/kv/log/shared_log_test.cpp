@@ -2,12 +2,15 @@
 #include "storage/kv/log/shared_log.hpp"
 
 #include <catch2/catch.hpp>
+#include <cerrno>
 #include <deque>
 #include <fstream>
 
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/log/segment.hpp"
+#include "storage/kv/logged/purger.hpp"
 #include "storage/node_store.hpp"
+#include "storage/write_set.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/rng.hpp"
 #include "tests/cluster/small_store.hpp"
@@ -28,7 +31,9 @@ struct node : testing::scratch_disk {
 
   node() { open(); }
   void open() {
-    log = std::make_shared<shared_log>(root / "log", log_options{.segment_bytes = segment_bytes, .ahead = false}, 7, [this](auto of_log) {
+    log_options options{.segment_bytes = segment_bytes, .ahead = false};
+    options.on_purge_error = [this](const std::string& why) { purge_errors.push_back(why); };
+    log = std::make_shared<shared_log>(root / "log", options, 7, [this](auto of_log) {
       step = std::move(of_log);
       return std::make_unique<idle_loop>();
     });
@@ -64,6 +69,7 @@ struct node : testing::scratch_disk {
     });
   }
 
+  texts purge_errors;
   process::event_loop::step_function step;
   std::shared_ptr<shared_log> log;
 };
@@ -213,6 +219,65 @@ std::unique_ptr<store> open_shard(const fs::path& directory, std::shared_ptr<sha
   o.state.read_only = log == nullptr;
   o.log.node_log = std::move(log);
   return open_node_store(directory, o);
+}
+
+TEST_CASE("shared log: no purge takes the entries that another shard retains for a snapshot, and it ends after that") {
+  node n;
+  const auto erasing = open_shard(n.root / name_of_shard(1), n.log);
+  const auto commit = [&](const std::string& changes) {
+    const auto tx = erasing->write();
+    visit_changes(changes, [&](const change& c) { apply_change(*tx, c); });
+    while (!tx->try_commit([] {})) n.run();
+  };
+  const auto leaving = n.log->add_stream(0, {}).number, sending = n.log->add_stream(0, {}).number;
+  n.log->segments()->retain_after(sending, 0, 1U << 20U);
+  n.log->append({sending, 1, 1, "after the snapshot"});
+  n.log->sync();
+  n.log->segments()->release(sending, 1);
+  const bool is_erasure = GENERATE(false, true);
+  is_erasure ? commit(purge_request(1, {})) : n.log->purge_stream(leaving);
+  const auto go_on = [&] {
+    for (int i = 0; i < 5; ++i) {
+      commit(repeated_purge_request(*erasing->read()));
+      erasing->trim();
+      erasing->reclaim_space();
+      n.run();
+    }
+  };
+  go_on();
+  texts found;
+  CHECK(n.log->segments()->read(sending, 1, [&](const log_entry& e) { found.emplace_back(e.payload); }));
+  CHECK(found == texts{"after the snapshot"});
+  CHECK(erasing->usage().purged == 0);
+
+  n.log->segments()->end_retention(sending);
+  go_on();
+  CHECK_FALSE(n.has_on_disk("after the snapshot"));
+  CHECK(erasing->usage().purged == (is_erasure ? 1 : 0));
+}
+
+TEST_CASE("shared log: given an error at any operation of a stream's purge, then it ends, the log fails, or the error is reported once") {
+  std::size_t reported = 0;
+  for (std::uint64_t operation = 1;; ++operation) {
+    CAPTURE(operation);
+    node n;
+    const auto leaving = n.log->add_stream(0, {"a note", {{{0, 1, 1, {}}, "a secret"}}}).number, other = n.log->add_stream(0, {}).number;
+    n.log->purge_stream(leaving);
+    const auto at = n.disk->operations() + operation;
+    n.disk->fail_operation(at, EIO);
+    try {
+      for (std::uint64_t index = 1; index <= 3; ++index) {
+        n.log->append({other, 1, index, "more"});
+        n.run();
+        n.log->sync();
+      }
+    } catch (const storage_error&) { continue; }
+    CHECK((!n.has_on_disk("a secret") || !n.purge_errors.empty()));
+    CHECK(n.purge_errors.size() <= 1);
+    reported += n.purge_errors.size();
+    if (n.disk->operations() < at) break;
+  }
+  CHECK(reported > 0);
 }
 
 TEST_CASE("shared log: a store's commit ends with the node's sync, and survives a power cut, also in another node's directory") {
