@@ -337,9 +337,10 @@ void node::ask(command_request r, response_handler on_answer) {
   d->payload = std::move(r.command);
   d->trace = r.trace;
   d->principal = std::move(r.principal);
+  d->sender = r.sender;
   if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(context, settings_);
   if (context.key_of) try {
-      const process::step_label step{command_name(d->payload), context.name, 0, d->identity()};
+      const process::step_label step{command_name(d->payload), context.name, 0, d->identity(), d->sender};
       if (creates) d->to.key = process::run_step(step, [&] { return context.key_of(d->payload); });
       if (!creates) d->to = storage::read_address(*given_.store->read(), context, *r.id, shared_->types);
     } catch (const std::exception& e) {

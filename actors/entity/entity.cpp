@@ -169,7 +169,7 @@ void entity::enter(delivery& d) {
   own_span_ = d.trace;
   own_span_.span_id = d.span_id;
   began_us_ = d.began_us;
-  step_ = {command_name(d.payload), declaration().name, who_.id, d.identity()};
+  step_ = {command_name(d.payload), declaration().name, who_.id, d.identity(), d.sender};
 }
 
 // Returns false while an outdated state is being folded again. Each call takes one step of that.
@@ -553,6 +553,7 @@ void entity::send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far) {
     a->causation = d->causation;
     a->correlation = d->correlation;
     a->principal = d->principal;
+    a->sender = d->sender;
     a->trace = own_span_;
     a->trace.span_id = new_span_id(random_);
     a->deadline_ms = now_us / 1000 + shared_.settings.ask_time_limit.count();

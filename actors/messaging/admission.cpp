@@ -1,8 +1,8 @@
 #include "actors/messaging/admission.hpp"
 
 #include <algorithm>
-#include <deque>
 
+#include "actors/messaging/fair_queue.hpp"
 #include "actors/runtime/actor_scheduler.hpp"
 #include "core/messages/admission_control.hpp"
 
@@ -29,7 +29,7 @@ class admission : public base_actor {
                   });
   }
 
-  void on_exit() override { queue_.clear(); }
+  void on_exit() override { queue_.pop_all(); }
 
   const char* name() const override { return "crema.admission"; }
 
@@ -40,12 +40,14 @@ class admission : public base_actor {
   void receive(queued_request r) {
     const auto now_us = shared_.time.steady_us();
     if (queue_.empty()) begin_sample(now_us);
-    if (queue_.size() < control_.room_for_new_work(now_us, latest_start_us(r) - now_us, 1)) {
-      queue_.push_back(std::move(r));
-    } else {
+    const auto sender = r.request->sender;
+    if (queue_.size() >= control_.room_for_new_work(now_us, latest_start_us(r) - now_us, 1)) {
       control_.on_refused(now_us, queue_.size());
-      shared_.dispatcher.refuse(*r.request, too_many_waiting());
+      const auto displaced = queue_.displace_for(sender);
+      shared_.dispatcher.refuse(*(displaced ? *displaced : r).request, too_many_waiting());
+      if (!displaced) return start_requests(0);
     }
+    queue_.push(sender, std::move(r));
     start_requests(0);
   }
 
@@ -54,8 +56,8 @@ class admission : public base_actor {
     if (queue_.empty()) return;
     const auto now_us = shared_.time.steady_us();
     auto count = std::max(count_min, running_max_ - (shared_.requests.in_flight - shared_.requests.queued));
-    for (; !queue_.empty() && (count > 0 || latest_start_us(queue_.front()) < now_us); queue_.pop_front())
-      if (start_or_refuse(queue_.front(), now_us)) --count;
+    while (!queue_.empty() && (count > 0 || latest_start_us(queue_.front()) < now_us))
+      if (start_or_refuse(queue_.pop(), now_us)) --count;
     if (started_in_sample_ > 0 && now_us - sample_began_us_ >= rate_sample_us) {
       control_.on_finished(now_us, (now_us - sample_began_us_) / started_in_sample_);
       begin_sample(now_us);
@@ -64,7 +66,7 @@ class admission : public base_actor {
     if (!queue_.empty() && !std::exchange(will_check_, true)) send_after(this, check_again_after, check_again{});
   }
 
-  bool start_or_refuse(queued_request& r, std::int64_t now_us) {
+  bool start_or_refuse(queued_request r, std::int64_t now_us) {
     const bool is_late = latest_start_us(r) < now_us;
     const bool is_refused = is_late || r.request->is_abandoned();
     shared_.spans.record_queue(*r.request, r.since_us, now_us, is_refused);
@@ -89,7 +91,7 @@ class admission : public base_actor {
   // The node counts as one slot. Its service time is the time between two starts.
   admission_control control_{shared_.settings.ask_time_limit.count() * 1000};
   std::int64_t sample_began_us_ = 0, started_in_sample_ = 0;
-  std::deque<queued_request> queue_;
+  fair_queue<queued_request> queue_;
   bool will_check_ = false;
 };
 

@@ -1,7 +1,7 @@
 // The node's queue of new requests. Finishing a request that has begun comes before starting another one (docs/adr/0115).
 //
-// Up to queue_above requests run at once. More would only compete for the processor and its cache, so further ones wait here, in
-// order. If the running requests wait for something else, such as a slow partner, the node is idle, and more are started.
+// Up to queue_above requests run at once. More would only compete for the processor and its cache, so further ones wait here, in a
+// fair_queue. If the running requests wait for something else, such as a slow partner, the node is idle, and more are started.
 #pragma once
 
 #include <atomic>

@@ -56,6 +56,7 @@ std::string encode_ask(const delivery& d, const type_catalog& types) {
   wire::writer out;
   storage::encode_message(m, out, types);
   for (const auto n : {ask.asker_span, ask.origin}) out.fixed64(n);
+  out.varint(d.sender.bits);
   out.byte(ask.continues_work);
   const auto& [began_ms, number, shard] = ask.chain->age;
   for (const auto n : {static_cast<std::uint64_t>(began_ms), number, std::uint64_t{shard}}) out.varint(n);
@@ -69,6 +70,7 @@ chain_head decode_ask(std::string_view body, const type_catalog& types, delivery
   copy_message(into, storage::decode_message(in, types));
   auto& ask = into.as<delivery::ask>();
   for (auto* const n : {&ask.asker_span, &ask.origin}) *n = in.fixed64();
+  into.sender.bits = in.varint();
   ask.continues_work = in.byte() != 0;
   return {{static_cast<std::int64_t>(in.varint()), in.varint(), static_cast<shard_id>(in.varint())},
           {index_of_context(types, in.varint()), in.varint(), {}}};

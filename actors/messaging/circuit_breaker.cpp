@@ -18,6 +18,12 @@ void circuit_breaker::advance(std::int64_t now_ms) {
   probes_out_ = probes_good_ = 0;
 }
 
+void circuit_breaker::note_sender(process::sender_id sender, std::int64_t now_ms) {
+  if (std::exchange(last_sender_, sender.origin()).value_or(sender.origin()) == sender.origin()) return;
+  has_several_senders_until_ms_ = now_ms + memory_ms();
+  if (was_opened_by_one_) close();
+}
+
 bool circuit_breaker::admit(std::int64_t now_ms) {
   advance(now_ms);
   if (state_ == circuit_state::closed) return true;
@@ -34,6 +40,10 @@ void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64
   if (result == call_result::neutral || ((failed || slow) && of && was_charged(*of, now_ms))) {
     if (state_ == circuit_state::half_open && probes_out_ > 0) --probes_out_;
     return;
+  }
+  if (!failed && !slow) {
+    failing_sender_.reset();
+    have_several_failed_ = false;
   }
   if (state_ == circuit_state::half_open) {
     if (failed || slow) {
@@ -56,14 +66,16 @@ void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64
   charged_until_ms_.clear();  // any of them may fail a probe, once
 }
 
-// Charges both. Each is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
+// Charges all three. Each is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
 bool circuit_breaker::was_charged(const call_details& of, std::int64_t now_ms) {
   if (charged_until_ms_.size() >= window_calls_max) charged_until_ms_.clear();
-  const auto charge = [&](std::uint64_t unit) {
-    return std::exchange(charged_until_ms_[unit], now_ms + (settings_.window + settings_.open_time).count()) > now_ms;
-  };
+  const auto charge = [&](std::uint64_t unit) { return std::exchange(charged_until_ms_[unit], now_ms + memory_ms()) > now_ms; };
   const bool is_retry = of.origin != 0 && charge(of.origin);
-  return charge(of.aggregate) || is_retry;
+  const auto sender = of.sender.origin();
+  have_several_failed_ = std::exchange(failing_sender_, sender).value_or(sender) != sender || have_several_failed_;
+  const bool may_be_load_test = !of.sender.has_budget() && now_ms >= has_several_senders_until_ms_;
+  const bool is_of_one_sender = sender != 0 && charge(sender) && !have_several_failed_ && !may_be_load_test;
+  return charge(of.aggregate) || is_retry || is_of_one_sender;
 }
 
 std::int64_t circuit_breaker::open_for_ms(std::int64_t now_ms) const noexcept {
@@ -93,6 +105,7 @@ void circuit_breaker::open(std::int64_t now_ms) {
   close();
   state_ = circuit_state::open;
   opened_ms_ = now_ms;
+  was_opened_by_one_ = last_sender_.value_or(0) != 0 && now_ms >= has_several_senders_until_ms_;
 }
 
 void circuit_breaker::close() {
@@ -100,6 +113,7 @@ void circuit_breaker::close() {
   calls_.clear();
   counts_ = {};
   errors_in_a_row_ = 0;
+  was_opened_by_one_ = false;
 }
 
 void publish_circuit(const circuit_breaker& breaker, bulkhead_status& status, const std::string& context, const clock& time,

@@ -1,7 +1,10 @@
 // A circuit breaker: stops asks to a failing or slow partner for a while. Pure: time is passed in. Not thread-safe.
 //
 // The circuit judges the partner as a whole. So an aggregate that keeps failing or being slow counts once, and so does a request that is
-// retried.
+// retried. A sender counts once, too, until a second one has failed since the last success.
+//
+// A load test must open the circuit. So each call of an unknown sender counts, and each call of a staff member who is the only sender. In
+// that case, the first call of another sender closes the circuit.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +16,7 @@
 #include "actors/runtime/clock.hpp"
 #include "actors/runtime/context_status.hpp"
 #include "actors/settings.hpp"
+#include "core/base/process/sender_id.hpp"
 
 namespace crema::actors {
 
@@ -28,12 +32,15 @@ class circuit_breaker {
 
   /// An open circuit becomes half open when its time has passed.
   void advance(std::int64_t now_ms);
+  /// A call has arrived.
+  void note_sender(process::sender_id sender, std::int64_t now_ms);
   /// Whether a call may proceed now. A half-open circuit limits concurrent probes.
   bool admit(std::int64_t now_ms);
   struct call_details {
     std::uint64_t aggregate = 0;  ///< any number that identifies it
     std::int64_t admitted_ms = 0;
     std::uint64_t origin = 0;  ///< identifies the request or message that has caused the call; 0: unknown
+    process::sender_id sender = {};
   };
   /// Each admitted call reports once. `duration_ms`: the partner's own time.
   void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<call_details> of = {});
@@ -55,6 +62,7 @@ class circuit_breaker {
     bool slow;
   };
   bool was_charged(const call_details& of, std::int64_t now_ms);
+  std::int64_t memory_ms() const noexcept { return (settings_.window + settings_.open_time).count(); }
   void drop_older_than(std::int64_t ms);
   bool too_many(std::int64_t now_ms) const noexcept;
   void open(std::int64_t now_ms);
@@ -63,7 +71,11 @@ class circuit_breaker {
   const bulkhead_settings settings_;
   circuit_state state_ = circuit_state::closed;
   std::deque<call> calls_;
-  std::map<std::uint64_t, std::int64_t> charged_until_ms_;  // by aggregate, and by origin
+  std::map<std::uint64_t, std::int64_t> charged_until_ms_;     // by aggregate, by origin, and by sender
+  std::optional<std::uint64_t> last_sender_, failing_sender_;  // the second since the last success
+  bool have_several_failed_ = false;                           // likewise
+  std::int64_t has_several_senders_until_ms_ = 0;
+  bool was_opened_by_one_ = false;
   circuit_counts counts_, at_opening_;
   std::uint32_t errors_in_a_row_ = 0;
   std::int64_t last_success_ms_ = 0;

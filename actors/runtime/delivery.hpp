@@ -129,6 +129,7 @@ struct delivery {
   storage::address correlation;
   trace_context trace;
   crema::principal principal;
+  process::sender_id sender;                ///< of a durable message, only if it is a customer who has signed in
   std::int64_t deadline_ms = 0;             ///< steady clock; 0: none
   std::int64_t sent_us = 0;                 ///< steady clock
   std::uint64_t depends_on = 0;             ///< the response waits until this record is durable

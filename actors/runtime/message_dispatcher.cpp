@@ -5,6 +5,7 @@
 #include "actors/runtime/inbox.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/encoding/codec.hpp"
+#include "core/messages/customer_principal.hpp"
 #include "storage/layout/layout.hpp"
 
 namespace crema::actors {
@@ -139,6 +140,7 @@ void message_dispatcher::hand_over(delivery_ptr d) {
 delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
   auto d = std::make_shared<delivery>(*this, delivery::message{m.ref, m.is_external_fact, !m.timer_name.empty()});
   copy_message(*d, m);
+  if (is_customer(m.principal) && !m.principal.id().empty()) d->sender = process::sender_id::user(m.principal.id());
   return d;
 }
 

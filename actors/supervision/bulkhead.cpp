@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <deque>
 #include <limits>
 #include <map>
 #include <memory>
@@ -13,6 +12,7 @@
 
 #include "actors/entity/partition_supervisor.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
+#include "actors/messaging/fair_queue.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "actors/transactions/chain.hpp"
 #include "core/base/process/assertion.hpp"
@@ -78,6 +78,7 @@ class bulkhead : public supervisor {
     std::int64_t began_us = 0;
     std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
     std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
+    process::sender_id sender;
     std::optional<call_result> verdict = {};  // set when the partner's time has ended
     bool has_slot = true;
   };
@@ -92,7 +93,7 @@ class bulkhead : public supervisor {
     bool has_waited = false;
     bool came_alone = false;  // see is_alone()
   };
-  using ask_queue = std::deque<queued_ask>;
+  using ask_queue = fair_queue<queued_ask>;
   struct pending_restart {
     std::int64_t at_ms = 0;
     ask_queue waiting = {};
@@ -134,7 +135,7 @@ class bulkhead : public supervisor {
   }
 
   void on_child_restarted(std::size_t p) override {
-    auto waiting = std::move(restarts_[p].waiting);
+    auto waiting = restarts_[p].waiting.pop_all();
     restarts_.erase(p);
     for (auto& q : waiting) admit(std::move(q), shared_.time.steady_us());
   }
@@ -157,6 +158,7 @@ class bulkhead : public supervisor {
     const auto now_us = shared_.time.steady_us();
     if (busy_slots_ && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have left a slot
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
+    breaker_.note_sender(d->sender, now_us / 1000);
     admit({std::move(d), now_us}, now_us);
   }
 
@@ -171,19 +173,22 @@ class bulkhead : public supervisor {
     const bool continues_work = q.ask->as<delivery::ask>().continues_work;
     const bool has_room = continues_work ? continued_.size() < admission_.room_within(now_us, wait_us, slots_.size())
                                          : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, slots_.size());
+    auto& queue = continues_work ? continued_ : new_;
     q.came_alone = is_alone(*q.ask);
     if (!q.came_alone && (!has_room || queued() >= settings_.queued_max)) {
       admission_.on_refused(now_us, queued());
-      return refuse_for_lack_of_slots(q, now_us);
+      const auto displaced = (has_room && !new_.empty() ? new_ : queue).displace_for(q.ask->sender);
+      refuse_for_lack_of_slots(displaced ? *displaced : q, now_us);
+      if (!displaced) return;
     }
-    add_to_queue(continues_work ? continued_ : new_, std::move(q), now_us);
+    add_to_queue(queue, std::move(q), now_us);
   }
 
   // Whether only the asks of its own chain have slots or wait for one.
   bool is_alone(const delivery& ask) const {
     const auto own = chain_tag(ask);
     const auto is_own = [own](const queued_ask& q) { return chain_tag(*q.ask) == own; };
-    return own != 0 && std::ranges::all_of(continued_, is_own) && std::ranges::all_of(new_, is_own) &&
+    return own != 0 && continued_.all_of(is_own) && new_.all_of(is_own) &&
            std::all_of(slots_.begin(), slots_.end(), [own](const auto& s) { return s.second.chain == own; });
   }
   bool waits_for_own_chain(const queued_ask& q) const { return q.came_alone && is_alone(*q.ask); }
@@ -191,7 +196,7 @@ class bulkhead : public supervisor {
   void add_to_queue(ask_queue& queue, queued_ask q, std::int64_t now_us) {
     queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
     q.has_waited = true;
-    queue.push_back(std::move(q));
+    queue.push(q.ask->sender, std::move(q));
     publish();
     arm();
   }
@@ -208,9 +213,7 @@ class bulkhead : public supervisor {
   void start_queued(std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) refuse_all(circuit_is_open(now_us));
     while (slots_.size() < slots_max() && !(continued_.empty() && new_.empty())) {
-      auto& queue = continued_.empty() ? new_ : continued_;
-      auto q = std::move(queue.front());
-      queue.pop_front();
+      auto q = (continued_.empty() ? new_ : continued_).pop();
       if (latest_start_us(q, now_us) < now_us)
         refuse(q, no_slot_for(q));
       else if (q.ask->is_abandoned())
@@ -252,7 +255,7 @@ class bulkhead : public supervisor {
     const auto aggregate = d.to.key.empty() ? d.to.id : std::hash<std::string>()(d.to.key);
     ask.own_time_since_us = std::make_shared<std::atomic<std::int64_t>>(now_us);
     calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, ask.origin, now_us,
-                                d.deadline_ms, ask.own_time_since_us});
+                                d.deadline_ms, ask.own_time_since_us, d.sender});
     auto& taken = slots_.try_emplace(aggregate, slot{.since_us = now_us, .chain = chain_tag(d)}).first->second;
     ++taken.calls;
     if (taken.chain != chain_tag(d)) taken.chain = 0;
@@ -310,7 +313,7 @@ class bulkhead : public supervisor {
 
   void judge(const call& c, call_result result, std::int64_t now_us, std::string_view error) {
     if (result == call_result::failure) last_error_ = error;
-    breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000, c.origin}});
+    breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000, c.origin, c.sender}});
   }
 
   void leave_slot(call& c, bool is_sample, std::int64_t now_us) {
@@ -360,12 +363,12 @@ class bulkhead : public supervisor {
   void expire_queued(std::int64_t now_us) {
     queue_deadline_ms_ = never_ms;
     for_each_queue([&](ask_queue& queue) {
-      for (auto& q : std::exchange(queue, {})) {
+      for (auto& q : queue.pop_all()) {
         if (latest_start_us(q, now_us) < now_us) {
           refuse_for_lack_of_slots(q, now_us);
         } else {
           queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
-          queue.push_back(std::move(q));
+          queue.push(q.ask->sender, std::move(q));
         }
       }
     });
@@ -415,7 +418,7 @@ class bulkhead : public supervisor {
 
   void refuse_all(const rejection& why) {
     for_each_queue([&](ask_queue& queue) {
-      for (const auto& q : std::exchange(queue, {})) refuse(q, why);
+      for (const auto& q : queue.pop_all()) refuse(q, why);
     });
   }
 

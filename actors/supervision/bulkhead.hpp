@@ -1,7 +1,8 @@
 // The bulkhead of a context: it supervises the context's partitions, and guards them against asks from other contexts.
 //
 // It has a limited number of slots, a queue, a timeout and a circuit breaker. Every ask has exactly one outcome: a reply, a rejection or a
-// timeout. An ask that could not finish in time is refused at once (core/messages/admission_control.hpp).
+// timeout. An ask that could not finish in time is refused at once (core/messages/admission_control.hpp). Senders share the
+// queue fairly, and staff are refused last.
 //
 // A slot stands for an aggregate that is at work. All calls to one aggregate share it, and it is held until their work ends, also after
 // their callers have timed out. In a microservice, the shards that a node leads share one limit, so each further node adds slots.

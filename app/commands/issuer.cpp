@@ -1,9 +1,7 @@
 #include "app/commands/issuer.hpp"
 
-#include <condition_variable>
 #include <fstream>
 #include <iterator>
-#include <mutex>
 #include <stdexcept>
 #include <stop_token>
 #include <utility>
@@ -83,24 +81,40 @@ telemetry::duty issuer_keys::duty() const {
   return progress_.report(keys_duty, time_.steady_ms(), 5 * std::chrono::milliseconds(every_) / 2);
 }
 
+void issuer_keys::refresh(const std::function<void()>& on_change) try {
+  bool changed = false;
+  if (const auto why = fetch(changed); !why.empty()) {
+    progress_.fail(keys_duty, why);
+    telemetry::log(telemetry::level::warn, "cannot refresh the token keys; keeping the old keys", {{"url", url_}, {"why", why}});
+  }
+  if (changed) on_change();
+} catch (const std::exception& e) {
+  progress_.fail(keys_duty, e.what());
+  telemetry::log(telemetry::level::error, "cannot store the token keys; keeping the old keys", {{"why", e.what()}});
+}
+
+void issuer_keys::refresh_now(std::function<void()> done) {
+  if (const std::lock_guard lock(mutex_); time_.steady_ms() >= pauses_until_ms_) {
+    waiting_.push_back(std::move(done));
+    return is_wanted_.notify_one();
+  }
+  done();
+}
+
 std::jthread issuer_keys::refresh_periodically(std::function<void()> on_change) {
   return std::jthread([this, on_change = std::move(on_change)](const std::stop_token& stop) {
     process::name_thread("issuer keys");
-    std::mutex mutex;
-    std::condition_variable_any ended;
-    for (std::unique_lock lock(mutex); !ended.wait_for(lock, stop, every_, [&] { return stop.stop_requested(); });) {
-      bool changed = false;
-      try {
-        const auto why = fetch(changed);
-        if (!why.empty()) {
-          progress_.fail(keys_duty, why);
-          telemetry::log(telemetry::level::warn, "cannot refresh the token keys; keeping the old keys", {{"url", url_}, {"why", why}});
-        }
-        if (changed) on_change();
-      } catch (const std::exception& e) {
-        progress_.fail(keys_duty, e.what());
-        telemetry::log(telemetry::level::error, "cannot store the token keys; keeping the old keys", {{"why", e.what()}});
-      }
+    while (!stop.stop_requested()) {
+      std::unique_lock lock(mutex_);
+      const bool is_wanted = is_wanted_.wait_for(lock, stop, every_, [this] { return !waiting_.empty(); });
+      lock.unlock();
+      if (!stop.stop_requested()) refresh(on_change);
+      if (!is_wanted) continue;
+      lock.lock();
+      pauses_until_ms_ = time_.steady_ms() + pause_ms;
+      const auto served = std::exchange(waiting_, {});
+      lock.unlock();
+      for (const auto& done : served) done();
     }
   });
 }

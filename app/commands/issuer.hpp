@@ -2,11 +2,15 @@
 #pragma once
 
 #include <chrono>
+#include <condition_variable>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "actors/runtime/clock.hpp"
 #include "app/outbound/client.hpp"
@@ -32,6 +36,9 @@ class issuer_connection {
 // Periodically fetches the issuer's public keys from security.keysUrl into a file. Keeps the last keys while the issuer is down.
 class issuer_keys {
  public:
+  /// Anybody can send a token with an unknown key id, so refresh_now() pauses for this long after each fetch.
+  static constexpr std::int64_t pause_ms = 5000;
+
   /// Fetches the keys once. Throws std::invalid_argument for an untrustworthy URL, and std::runtime_error if the fetch fails and there are
   /// no earlier keys.
   issuer_keys(std::string url, std::filesystem::path file, std::chrono::seconds every, const actors::clock& time);
@@ -39,12 +46,15 @@ class issuer_keys {
   const std::filesystem::path& file() const noexcept { return file_; }
   /// Refreshes the keys on the returned thread. Calls `on_change` when they have changed.
   [[nodiscard]] std::jthread refresh_periodically(std::function<void()> on_change);
+  /// Has that thread refresh the keys, and then call `done`. During the pause, it calls `done` at once. Thread-safe.
+  void refresh_now(std::function<void()> done);
   /// It is overdue once two refreshes in a row have failed. Thread-safe.
   telemetry::duty duty() const;
 
  private:
   /// Returns an error message, or "" if the keys are in the file. Sets `changed` if they differ from before.
   std::string fetch(bool& changed);
+  void refresh(const std::function<void()>& on_change);
 
   const std::string url_;
   const std::filesystem::path file_;
@@ -52,6 +62,11 @@ class issuer_keys {
   const actors::clock& time_;
   std::shared_ptr<const outbound::trust> trusted_;
   telemetry::duty_progress progress_{time_.steady_ms()};
+
+  std::mutex mutex_;
+  std::condition_variable_any is_wanted_;
+  std::vector<std::function<void()>> waiting_;
+  std::int64_t pauses_until_ms_ = 0;
 };
 
 }  // namespace crema::commands

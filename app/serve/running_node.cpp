@@ -52,10 +52,13 @@ std::span<const http::page_file> embedded_pages() {
   return pages;
 }
 
-http::server_settings facade_settings_of(const config::values& v, const config::node_settings& s, const commands::issuer_keys* keys) {
+http::server_settings facade_settings_of(const config::values& v, const config::node_settings& s, commands::issuer_keys* keys) {
   auto settings = s.http;
   settings.audit_file = std::filesystem::path(s.data_directory) / "logs" / "audit.log";
-  if (keys != nullptr) settings.tokens.keys_file = keys->file();
+  if (keys != nullptr) {
+    settings.tokens.keys_file = keys->file();
+    settings.tokens.refresh_keys = std::bind_front(&commands::issuer_keys::refresh_now, keys);
+  }
   settings.node = s.cluster.node;
   settings.pages = embedded_pages();
   settings.explained = dump_json(config::explain_json(v));
@@ -174,10 +177,14 @@ void watch_steps(const config::node_settings& s, const std::function<void()>& on
     telemetry::log(level::error, step.is_abandoned ? "a step was abandoned, and its thread is lost" : "a step is stuck",
                    {{"step", step.name()}, {"age_ms", std::to_string(step.age.count())}, {"stack", step.stack_text()}});
   };
-  process::watchdog::configure({s.runtime.step_timeout, log_stuck, [on_threads_lost] {
-                                  telemetry::log(level::error, "too many threads are lost; the node stops, and must be started again");
-                                  on_threads_lost();
-                                }});
+  const auto stop = [on_threads_lost] {
+    telemetry::log(level::error, "too many threads are lost; the node stops, and must be started again");
+    on_threads_lost();
+  };
+  const auto log_return = [](const process::stuck_step& step) {
+    telemetry::log(level::warn, "an abandoned step has ended, and its thread is given back", {{"step", step.name()}});
+  };
+  process::watchdog::configure({s.runtime.step_timeout, log_stuck, stop, log_return});
 }
 
 // Requests in flight finish, and no new ones come.

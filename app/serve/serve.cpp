@@ -63,10 +63,10 @@ void let_probes_notice(std::chrono::milliseconds delay, const process::signals& 
 
 // A lost thread may still use the declaration, so nothing more may be destroyed.
 void exit_if_threads_are_lost() {
-  const auto lost = process::watchdog::lost_threads();
-  if (lost == 0) return;
+  const bool is_exhausted = process::watchdog::is_exhausted();
+  if (process::watchdog::lost_threads() == 0 && !is_exhausted) return;
   telemetry::stop_logging();
-  std::_Exit(lost < process::watchdog::lost_threads_max ? cli::ok : cli::failed);
+  std::_Exit(is_exhausted ? cli::failed : cli::ok);
 }
 
 // Memory is ahead of the disk, so no more requests may be served. Exit now, and recover at the next start.

@@ -14,7 +14,16 @@ enum class message_kind : std::uint8_t { command = 1, answer = 2 };       // FRO
 enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FROZEN
 
 // Which of a message's optional parts follow. FROZEN
-enum : std::uint8_t { has_id = 1, has_version = 2, has_read_only = 4, has_key = 8, has_state = 16, is_fact = 32, has_owners = 64 };
+enum : std::uint8_t {
+  has_id = 1,
+  has_version = 2,
+  has_read_only = 4,
+  has_key = 8,
+  has_state = 16,
+  is_fact = 32,
+  has_owners = 64,
+  has_sender = 128
+};
 enum : std::uint8_t { is_remote = 1, is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16, has_children = 32 };
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
@@ -46,6 +55,7 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
   r.trace = parse_traceparent(in.bytes()).value_or(trace_context());  // a command of the node itself has none
   r.principal = read_principal(in);
   r.is_external_fact = (flags & is_fact) != 0;
+  if ((flags & has_sender) != 0) r.sender.bits = in.fixed64();
   if ((flags & has_state) != 0) r.trace.state = std::make_shared<const std::string>(in.bytes());
   if ((flags & has_id) != 0) r.id = in.varint();
   if ((flags & has_version) != 0) r.expected_version = in.varint();
@@ -173,14 +183,16 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
 
 std::string encode(const forwarded_command& c) {
   const auto& r = c.request;
-  const auto flags = static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
-                                               flag(static_cast<bool>(r.read_only.row), has_read_only) |
-                                               flag(r.idempotency.has_value(), has_key) | flag(r.trace.state != nullptr, has_state) |
-                                               flag(r.is_external_fact, is_fact) | flag(!r.owners.empty(), has_owners));
+  const auto flags =
+      static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
+                                flag(static_cast<bool>(r.read_only.row), has_read_only) | flag(r.idempotency.has_value(), has_key) |
+                                flag(r.trace.state != nullptr, has_state) | flag(r.is_external_fact, is_fact) |
+                                flag(!r.owners.empty(), has_owners) | flag(r.sender.bits != 0, has_sender));
   auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
   encoder put{out};
   put(c.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
   put_principal(out, r.principal);
+  if (r.sender.bits != 0) put.fixed64(r.sender.bits);
   if (r.trace.state) put(*r.trace.state);
   if (r.id) put(*r.id);
   if (r.expected_version) put(*r.expected_version);

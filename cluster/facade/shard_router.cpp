@@ -151,9 +151,9 @@ void shard_router::ask(command_request request, response_handler on_answer) {
   if (const auto id = request.id) return ask_in(home_of(context.index, *id), std::move(request), std::move(on_answer));
   std::optional<shard_id> placed;
   try {
-    placed =
-        process::run_step({request.command.type().name, context.name, 0, actors::identity_of_request(request.idempotency, request.trace)},
-                          [&] { return context.shard_for(0, request.command, count()); });
+    placed = process::run_step(
+        {request.command.type().name, context.name, 0, actors::identity_of_request(request.idempotency, request.trace), request.sender},
+        [&] { return context.shard_for(0, request.command, count()); });
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "the shard of a command cannot be computed", {{"context", context.name}, {"error", e.what()}});
     const auto why = "The '" + context.name + "' failed to handle the request.";

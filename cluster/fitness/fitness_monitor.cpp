@@ -43,6 +43,8 @@ void fitness_monitor::receive(const std::string& node, std::string_view report) 
   const auto wall_ms = machine_.wall().ms;
   auto received = decode<fitness_report>(report);
   for (auto& c : std::exchange(received.crashes, {})) process::quarantine::add(std::move(c));  // a new leader waits for such reports
+  const auto refused = std::exchange(received.refused_senders, {});
+  process::sender_quarantine::of_process().set_terms_of(node, {refused.begin(), refused.end()}, process::sender_quarantine::wall_ms());
   const std::lock_guard lock(mutex_);
   idle_terms_[node] = {env_->now(), std::exchange(received.idle_terms, {})};
   detector_.receive(node, std::move(received), wall_ms, env_->now());
@@ -83,6 +85,8 @@ instant fitness_monitor::step() {
   auto own = after->reports.at(settings_.node);
   if (now.time_since_epoch() < tells_crashes_for)
     for (auto& c : process::quarantine::recent_crashes()) own.crashes.push_back({std::move(c)});
+  for (const auto& t : process::sender_quarantine::of_process().own_terms(process::sender_quarantine::wall_ms()))
+    own.refused_senders.push_back({t});
   for (const auto& r : replicas_) own.idle_terms.push_back(r.busy_since.load() < now - idle_step_max ? 0 : r.idle_term.load());
   const auto report = encode(own);
   for (const auto& node : seen.reachable) ports_.send(node, report);

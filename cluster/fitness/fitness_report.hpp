@@ -44,6 +44,9 @@ void layout(auto& io, is<clock_reading> auto& r) { io(r.node, r.ahead_ms); }
 struct crash : process::quarantine::entry {};
 void layout(auto& io, is<crash> auto& c) { io(c.build, c.names, c.identity, c.report); }
 
+struct sender_term : process::sender_quarantine::term {};
+void layout(auto& io, is<sender_term> auto& t) { io(t.sender, t.left_ms); }
+
 struct fitness_report {
   std::int64_t wall_ms = 0;
   std::vector<clock_reading> clocks = {};
@@ -54,9 +57,10 @@ struct fitness_report {
   std::vector<std::string> warnings = {};      ///< sentences for the status, about problems that leave the node fit
   std::vector<crash> crashes = {};             ///< of its earlier runs; only in the first minute of this one
   std::vector<std::uint64_t> idle_terms = {};  ///< by shard, as in fitness_monitor::replica_signs
+  std::vector<sender_term> refused_senders = {};
 };
 void layout(auto& io, is<fitness_report> auto& r) {
-  io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings, r.crashes, r.idle_terms);
+  io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings, r.crashes, r.idle_terms, r.refused_senders);
 }
 
 }  // namespace crema::cluster

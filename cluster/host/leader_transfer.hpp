@@ -22,8 +22,9 @@ namespace crema::cluster {
 
 class leader_transfer {
  public:
-  static constexpr std::chrono::milliseconds probe_interval{500}, reply_timeout{1000}, probe_time_max{2000}, actors_time_max{10'000},
-      election_time_max{2000};
+  static constexpr std::chrono::milliseconds probe_interval{500}, reply_timeout{1000}, probe_time_max{2000}, election_time_max{2000};
+  /// The actors wait for their running steps, so this is longer than the default of runtime.stepTimeoutMs.
+  static constexpr std::chrono::milliseconds actors_time_max{15'000};
 
   /// What the leader has to do now.
   enum class action : std::uint8_t { wait, probe, ask_raft, finish };

@@ -12,6 +12,7 @@
 #include <crema/placement.hpp>
 #include <crema/record.hpp>
 #include <crema/result.hpp>
+#include "core/base/process/sender_id.hpp"
 #include "core/base/telemetry/trace_context.hpp"
 #include "core/messages/owner_claim.hpp"
 #include "core/ports/caller.hpp"
@@ -34,6 +35,7 @@ struct command_request {
   std::shared_ptr<const caller> client = {};  ///< set: if it has gone while the request is queued, the request is dropped
   owner_claims owners = {};
   crema::principal principal = {};
+  process::sender_id sender = {};
 };
 
 struct command_response {

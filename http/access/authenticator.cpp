@@ -224,6 +224,7 @@ std::optional<problem> management_guard::refuse(const request& r) const {
 
 authenticator::authenticator(const server_settings& s, issuer_transport to_issuer)
     : management(s.management_token),
+      refresh_keys(s.tokens.refresh_keys),
       sessions_(s.sessions),
       verifier_(s.tokens.keys_file.empty() ? nullptr : std::make_shared<identity::token_verifier>(s.tokens)),
       machines_(s.machines_file.empty() ? nullptr : std::make_unique<identity::machine_list>(s.machines_file)),
@@ -245,8 +246,10 @@ std::variant<principal_ptr, problem> authenticator::admit(const request& r) cons
 std::variant<principal_ptr, problem> authenticator::admit(std::string_view token, timestamp now) const {
   const auto now_s = now.ms / 1000;
   if (machines_ && identity::is_api_key(token)) return admitted(machines_->verify_api_key(token, now_s));
-  return admitted(verifier_ ? verifier_->verify_credential(std::string(token), now_s)
-                            : identity::verdict{nullptr, "It is not an API key."});
+  if (!verifier_) return admitted({nullptr, "It is not an API key."});
+  auto v = verifier_->verify_credential(std::string(token), now_s);
+  if (!v.requester && lacks_key_of(token)) refresh_keys([] {});  // for the next attempt of a client that could not wait for it
+  return admitted(std::move(v));
 }
 
 std::variant<authenticator::issued, problem> authenticator::choose(const issuer_client::tokens& given,

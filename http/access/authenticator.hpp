@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -113,6 +114,8 @@ class authenticator {
   std::variant<principal_ptr, problem> admit(const request& r) const;
   /// Returns the principal of a non-empty token or API key, or why it is invalid. Requires authentication to be on.
   std::variant<principal_ptr, problem> admit(std::string_view token, timestamp now) const;
+  /// Whether the issuer may have published the token's key since the keys were fetched.
+  bool lacks_key_of(std::string_view token) const { return refresh_keys && verifier_->lacks_key_of(std::string(token)); }
   /// Null if tokens are not accepted.
   const std::shared_ptr<identity::token_verifier>& tokens() const noexcept { return verifier_; }
 
@@ -134,6 +137,7 @@ class authenticator {
   std::string name_of_caller(const request& r) const;
 
   management_guard management;
+  const decltype(identity::token_settings::refresh_keys) refresh_keys;
 
  private:
   const std::shared_ptr<const session_store> sessions_;

@@ -1,6 +1,7 @@
 // The part of a session that applies budgets (docs/budgets.md): who pays for the connection, and what happens when a budget is exceeded.
 #include <variant>
 
+#include "core/base/process/sender_quarantine.hpp"
 #include "http/access/scope.hpp"
 #include "http/connection/session.hpp"
 
@@ -140,11 +141,26 @@ void session::post_in_turn(query_pool& pool, std::optional<std::int64_t> wait_ms
   payer_.shares->enter(holder_, payer_.client, turn, steady_ms(), std::move(then));
 }
 
+bool session::refuses_failing_sender(const command_request& command) {
+  using process::sender_quarantine;
+  const auto term_ms = sender_quarantine::of_process().refusal(command.sender, sender_quarantine::wall_ms());
+  const auto retry_after_ms = std::max(term_ms, payer_.shares->check_failures(command.sender, steady_ms()));
+  if (!retry_after_ms) return false;
+  const auto address = client_address(request_, engine_->trusted);
+  const auto& who = command.principal;
+  engine_->budgets.note(budget::failures, address, steady_ms(), who.id().empty() ? who.text() + " at " + std::string(address) : who.text());
+  const auto* const detail = term_ms ? "A recent request of yours has crashed a rule, or kept it from returning."
+                                     : "Too many of your recent requests have failed.";
+  write(render(problem{problem_code::too_many_requests, detail, {}, *retry_after_ms}, request_));
+  return true;
+}
+
 // A stranger's command counts in advance for the records, notifications and calls that it may cause, since none of them can be dropped
 // later. A rejected command counts too: its partners may have recorded steps. An operation, such as a sign-in, may call the issuer.
 bool session::pay_for_write(const action& a) {
   const auto* const plan = std::get_if<ask_plan>(&a.what);
   if (plan != nullptr && plan->command.is_external_fact) set_payer({});
+  if (plan != nullptr && payer_ && refuses_failing_sender(plan->command)) return false;
   if (!payer_.client.is_stranger() || (plan == nullptr && !std::holds_alternative<operation_plan>(a.what))) return true;
   const auto refused = payer_.shares->spend(payer_.client, budget::writes, steady_ms());
   if (refused) write(over_budget(budget::writes, *refused));

@@ -296,7 +296,15 @@ void session::handle() {
     if (const auto refused = refuse_foreign_request(request_, engine_->settings)) return write(render(*refused, request_));
   if (at_ != nullptr && at_->is_anonymous(request_)) request_.network = client_at(client_address(request_, engine_->trusted));
   if (const auto key = at_ != nullptr ? at_->stored_session_in(request_) : std::nullopt) return look_up_session(*key);
-  apply_budget();
+  const auto& auth = engine_->systems.auth;
+  auth.refresh_keys&& auth.lacks_key_of(token_of(request_)) ? await_issuer_keys() : apply_budget();
+}
+
+// An issuer may sign with a new key as soon as it has published it.
+void session::await_issuer_keys() {
+  begin_waiting();
+  no_deadline();  // the fetch has a time limit
+  engine_->systems.auth.refresh_keys([this, on_loop = on_loop_afterwards()] { on_loop([this] { apply_budget(); }); });
 }
 
 // A linearizable read, also with Crema-Read: local.
@@ -445,6 +453,7 @@ void session::ask(ask_plan plan) {
 }
 
 void session::on_answer(const command_response& answer) {
+  if (payer_) payer_.shares->note_answer(plan_->command.sender, answer, steady_ms());
   if (answer.refused && plan_->command.id &&
       at_->facade.queries_wait({collection_ref{false, plan_->command.context}, plan_->command.id})) {  // to say why, its row may be read
     no_deadline();

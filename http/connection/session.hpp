@@ -67,6 +67,7 @@ class session : public std::enable_shared_from_this<session> {
   // Executing the request.
   void begin_request();
   void handle();
+  void await_issuer_keys();
   void look_up_session(const stored_session& key);
   void look_up_copied_session(const stored_session& key);
   using found_session = std::variant<principal_ptr, response>;
@@ -103,6 +104,7 @@ class session : public std::enable_shared_from_this<session> {
   void apply_budget();
   void note_staff();
   void note_untrusted_proxy();
+  bool refuses_failing_sender(const command_request& command);
   bool pay_for_write(const action& a);  // false: the request is being refused
   void pay_for_sending(std::size_t bytes);
   bool may_read_on();

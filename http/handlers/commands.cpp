@@ -220,6 +220,13 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
   return p;
 }
 
+process::sender_id sender_of(const site& s, const call& c) {
+  using process::sender_id;
+  const auto name = identity::stable_name_of(*c.requester);
+  if (s.is_anonymous(c.r)) return sender_id::guest(c.r.network.groups.back(), name);
+  return is_staff(*c.requester, s.staff_roles) ? sender_id::staff(name) : sender_id::user(name);
+}
+
 }  // namespace
 
 std::variant<parsed_json, problem> parse_object(const request& r, std::size_t depth_max) {
@@ -247,7 +254,8 @@ action plan_command(const site& s, const call& c, const resource_entry& entry, s
   command_request command;
   command.id = id;
   command.principal = principal_of(c);
-  if (command.principal.kind() == principal_kind::user && !is_staff(*c.requester, s.staff_roles))
+  if (c.requester) command.sender = sender_of(s, c);
+  if (command.principal.kind() == principal_kind::user && command.sender.has_budget())
     command.principal = customer_principal(command.principal.id());
   const auto* chosen = named;
   if (const auto p = take_request(s, entry, chosen, c.r, command)) return render(refused ? *refused : *p, c.r);

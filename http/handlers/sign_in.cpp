@@ -188,7 +188,11 @@ action complete_oidc_sign_in(const site& s, const call_ptr& c) {
   if (code == nullptr) return refuse("The issuer sent no code. Sign in again.");
   return operation_plan{[&s, issuer, attempt = *attempt, code = *code, back = s.base(r) + std::string(callback)](const auto& done) {
     issuer->redeem(code, attempt, back, [&s, done, attempt](const std::variant<issuer_client::tokens, problem>& got) {
-      done([&s, got, attempt](const request& now) { return end_attempt(s, take_issued(s, now, got, attempt), now); });
+      const auto respond = [&s, done, got, attempt] {
+        done([&s, got, attempt](const request& now) { return end_attempt(s, take_issued(s, now, got, attempt), now); });
+      };
+      const auto* const issued = std::get_if<issuer_client::tokens>(&got);
+      issued != nullptr&& s.auth.lacks_key_of(issued->id) ? s.auth.refresh_keys(respond) : respond();
     });
   }};
 }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 
 namespace crema::identity {
@@ -15,6 +16,8 @@ struct token_settings {
   std::string issuer = "crema", audience = "crema";
   std::string roles_claim = "roles";  ///< the path of the roles claim: "realm_access.roles"
   std::int64_t leeway_s = 60;         ///< allowed clock skew
+  /// Set with `keys_url`: fetches the keys, unless it has just done so. Does not block. Then calls `done`, on any thread.
+  std::function<void(std::function<void()> done)> refresh_keys = {};
 };
 
 /// Settings for browser sign-in at the issuer (OpenID Connect).

@@ -73,6 +73,9 @@ std::optional<token_parts> parts_of(std::string_view token) {
   return parts;
 }
 
+// Not an object: it is no token.
+json header_of(const std::optional<token_parts>& parts) { return parts ? json_or_discarded(decoded(parts->header).value_or("")) : json(); }
+
 // A signature may have several encodings, but the signed text has only one.
 std::string_view signed_text(std::string_view token) { return token.substr(0, token.rfind('.')); }
 
@@ -189,6 +192,18 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
   return v;
 }
 
+bool token_verifier::lacks_key_of(const std::string& token) const {
+  std::shared_ptr<const keys> known;
+  {
+    const std::lock_guard lock(mutex_);
+    if (seen_.contains(token)) return false;
+    known = keys_;
+  }
+  const auto header = header_of(parts_of(token));
+  const auto id = header.is_object() ? text_at(header, "kid") : std::string();
+  return !id.empty() && std::ranges::count(*known, id, &key::id) == 0;
+}
+
 verdict token_verifier::verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce,
                                         std::int64_t now_s) const {
   std::unique_lock lock(mutex_);
@@ -225,7 +240,7 @@ std::string token_verifier::validity_error(const principal& p, std::int64_t now_
 
 verdict token_verifier::check(const std::string& token, const keys& known, const std::string& audience) const {
   const auto parts = parts_of(token);
-  const auto header = parts ? json_or_discarded(decoded(parts->header).value_or("")) : json();
+  const auto header = header_of(parts);
   if (!header.is_object()) return {nullptr, "It is not a signed token (JWT)."};
   if (header.contains("crit")) return {nullptr, "The token has unsupported critical headers (crit)."};
   const auto algorithm = text_at(header, "alg"), id = text_at(header, "kid");

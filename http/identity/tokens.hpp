@@ -56,6 +56,8 @@ class token_verifier {
   void reload();
   /// Thread-safe. Recently verified tokens are cached.
   verdict verify_credential(const std::string& token, std::int64_t now_s) const;
+  /// Whether the token names a key id that is not known. Thread-safe.
+  bool lacks_key_of(const std::string& token) const;
   /// Verifies the ID token of a sign-in against the client id and nonce. Thread-safe.
   verdict verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce, std::int64_t now_s) const;
   /// Revokes a token at sign-out, in all its encodings. Returns its line for other nodes, or nothing for an invalid token. Thread-safe.

@@ -74,7 +74,7 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "This Idempotency-Key was already used for another request.",
      "Use a new key of 1 to 255 bytes for each new request, and the old key only to repeat the same request.", completion::unknown},
     {too_many_requests, "too-many-requests", 429, "Too many requests",
-     "Something is scarce, and this address or user has more than its share.",
+     "Something is scarce, and this address or user has more than its share. Or its recent requests have made a rule fail.",
      "Wait as long as Retry-After says. Operators: see docs/budgets.md."},
     {headers_too_large, "headers-too-large", 431, "Headers too large",
      "Request line and headers together are larger than the limit (8 KiB).", "Send fewer or shorter headers."},

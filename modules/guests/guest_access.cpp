@@ -47,7 +47,7 @@ void guest_access::complete_command(const http::site& s, const http::call& c, va
   if (!s.is_anonymous(c.r)) return;
   const auto& digest = c.requester->claims.at(std::string(guest_digest::field_name)).get_ref<const std::string&>();
   http::fill_hidden(command, guest_digest::field_name, std::string_view(digest));
-  http::fill_hidden(command, guest_network::field_name, c.r.is_on_site ? guest_network::on_site : number_of(c.r.network));
+  http::fill_hidden(command, guest_network::field_name, number_of(c.r.network) + (c.r.is_on_site ? guest_network::on_site : 0));
 }
 
 }  // namespace crema::guests

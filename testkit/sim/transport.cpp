@@ -134,10 +134,18 @@ void transport::execute_action(const exchange_ptr& x, action todo) {
 }
 
 void transport::ask(const exchange_ptr& x, ask_plan plan) {
+  if (const auto retry_after_ms = shares != nullptr ? shares->check_failures(plan.command.sender, time_.steady_ms()) : std::nullopt)
+    return answer(
+        *x,
+        [&] {
+          return render(problem{problem_code::too_many_requests, {}, {}, *retry_after_ms}, x->request);
+        },
+        false);
   auto command = plan.command;
   x->plan.emplace(std::move(plan));
   const auto* at = systems_.find(x->request.target);
   facade_.ask(std::move(command), [this, x, at](const command_response& a) {
+    if (!x->cut && shares != nullptr) shares->note_answer(x->plan->command.sender, a, time_.steady_ms());
     const auto respond = [x, at, a] {
       const auto make = [&] {
         try {

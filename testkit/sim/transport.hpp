@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
+#include "http/access/fair_shares.hpp"
 #include "http/handlers/router.hpp"
 
 namespace crema::sim {
@@ -42,7 +43,8 @@ class transport {
   /// Sends one complete request. The caller must step the node to execute it.
   exchange_ptr send(std::string_view bytes);
 
-  bool confirms_reads = true;  ///< false: for a canary
+  bool confirms_reads = true;           ///< false: for a canary
+  http::fair_shares* shares = nullptr;  ///< set: senders whose commands keep failing are refused
   /// Runs work that waits for other nodes. It must end before this is destroyed.
   std::function<void(std::function<void()>)> run_blocking = [](const std::function<void()>& work) { work(); };
   /// Breaks all connections.

@@ -219,4 +219,34 @@ TEST_CASE("circuit breaker: given a half-open one, when calls from before it ope
   CHECK_FALSE(b.admit(510));
 }
 
+TEST_CASE("circuit breaker: a sender counts once, unless a second one fails too, or it is a load test") {
+  using process::sender_id;
+  const auto eve = sender_id::user("eve"), kim = sender_id::user("kim"), till = sender_id::staff("till");
+  circuit_breaker b(figures());
+  std::uint64_t aggregates = 0;
+  const auto is_open_after = [&](int calls, sender_id sender, call_result result) {
+    for (int i = 0; i < calls; ++i) {
+      b.note_sender(sender, 0);
+      if (b.admit(0)) b.report(0, result, 1, {{++aggregates, 0, 0, sender}});
+    }
+    return b.state() == circuit_state::open;
+  };
+  SECTION("a customer") {
+    CHECK_FALSE(is_open_after(100, eve, call_result::failure));
+    CHECK(is_open_after(10, kim, call_result::failure));
+  }
+  SECTION("the guests at one address") {
+    for (int key = 0; key < 100; ++key) CHECK_FALSE(is_open_after(1, sender_id::guest(7, std::to_string(key)), call_result::failure));
+  }
+  SECTION("a load test without sign-in") {
+    CHECK(is_open_after(10, {}, call_result::failure));
+    CHECK(is_open_after(1, kim, call_result::success));
+  }
+  SECTION("a staff member") {
+    CHECK(is_open_after(10, till, call_result::failure));
+    CHECK_FALSE(is_open_after(1, kim, call_result::success));
+    CHECK_FALSE(is_open_after(100, till, call_result::failure));
+  }
+}
+
 }  // namespace crema::actors::circuit_breaker_test

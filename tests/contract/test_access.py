@@ -1,6 +1,7 @@
 """Authorization of every role against every collection in every system, and token validation."""
 
 import base64
+import contextlib
 import http.server
 import json
 import re
@@ -398,12 +399,9 @@ def test_tokens_of_others_tools_count(make_node, tmp_path, algorithm):
     assert Caller(node, f"{text}.{part(signature[:-1] + bytes([signature[-1] ^ 1]))}").get("/orders").status_code == 401
 
 
-def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
-    """The issuer rotates its keys, returns garbage, and goes down. The node is restarted meanwhile."""
-    ours, next_ones = tmp_path / "ours", tmp_path / "next"
-    old, new = token("manager", directory=ours), token("manager", directory=next_ones)
-    served = {"body": (ours / "tokens.json").read_bytes(), "asked": 0}
-
+@contextlib.contextmanager
+def issuer_of(served):
+    """It responds with served["body"], and counts in served["asked"]."""
     class Issuer(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             served["asked"] += 1
@@ -416,6 +414,30 @@ def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
 
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Issuer) as issuer:
         threading.Thread(target=issuer.serve_forever, daemon=True).start()
+        yield issuer
+        issuer.shutdown()
+
+
+def test_a_token_with_an_unknown_key_id_waits_for_the_issuers_keys_at_a_limited_rate(make_node, token, tmp_path):
+    new = token("manager", directory=tmp_path / "keys")
+    key, = json.loads((tmp_path / "keys/tokens.json").read_text())["keys"]
+    served = {"body": json.dumps({"keys": [key | {"kid": "old"}]}).encode(), "asked": 0}
+    with issuer_of(served) as issuer:
+        node = make_node({"security.keysUrl": f"http://127.0.0.1:{issuer.server_port}/keys"})
+        served.update(body=json.dumps({"keys": [key]}).encode(), asked=0)
+        began = time.monotonic()
+        assert Caller(node, new).get("/orders").status_code == 200 and served["asked"] == 1
+        unknown = base64.urlsafe_b64encode(b'{"alg":"ES256","kid":"unknown"}').decode().rstrip("=") + new[new.index("."):]
+        assert {Caller(node, unknown).get("/orders").status_code for _ in range(20)} == {401}
+        assert served["asked"] <= 1 + (time.monotonic() - began) // 5
+
+
+def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
+    """The issuer rotates its keys, returns garbage, and goes down. The node is restarted meanwhile."""
+    ours, next_ones = tmp_path / "ours", tmp_path / "next"
+    old, new = token("manager", directory=ours), token("manager", directory=next_ones)
+    served = {"body": (ours / "tokens.json").read_bytes(), "asked": 0}
+    with issuer_of(served) as issuer:
         node = make_node({"security.keysUrl": f"http://127.0.0.1:{issuer.server_port}/keys", "security.keysRefreshSeconds": 1})
         assert Caller(node, old).get("/orders").status_code == 200 and Caller(node, new).get("/orders").status_code == 401
         served["body"] = (next_ones / "tokens.json").read_bytes()
@@ -427,7 +449,6 @@ def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
         wait_until(lambda: node.get("/actuator/health").json()["components"]["duties"]["status"] == "DEGRADED", what="overdue keys")
         without_token = run("health", "--url", node.base)
         assert without_token.returncode == 1 and "give an operator's --token" in without_token.stdout
-        issuer.shutdown()
     node.restart()
     assert Caller(node, new).get("/orders").status_code == 200
     never = run("serve", "--data", tmp_path / "data", "--listen", "127.0.0.1:0", "--set", f"security.keysUrl={node.settings['security.keysUrl']}")

@@ -15,6 +15,7 @@ import fixtures  # noqa: F401 (its settings make a node start faster)
 import installation
 from cluster import Cluster, transfer_leadership
 from crema import Node, id_of, wait_until
+from people import People
 
 pytestmark = pytest.mark.builds
 
@@ -48,6 +49,7 @@ class Shop:
     def start(self, settings):
         for node in self.nodes:
             node.settings.update({"runtime.threads": 2, **settings})
+            node.session.headers["Authorization"] = node.as_manager.get("Authorization")
         (self.cluster or self.nodes[0]).start()
         self.wait_until_it_serves()
 
@@ -329,11 +331,44 @@ def test_a_node_that_has_lost_too_many_threads_hands_over_and_exits(shop):
     assert shop.deaths == []
 
 
+def test_a_step_that_returns_after_its_timeout_gives_its_thread_back(shop, hold):
+    shop.start(SHORT_STEPS)
+    shop.order("receipt", str(hold))
+    shop.dead_letters(1)
+    assert threads_of(shop.leader())["lost"] == 1
+    hold.unlink()
+    shop.wait(lambda: "threads" not in shop.leader().get("/actuator/health").json()["components"], "health without threads")
+    assert shop.leader().post("/actuator/deadletters/replay", json={}).json()["done"] == 1
+    shop.wait_until_it_serves()
+
+
+@pytest.mark.parametrize("place, bug", [("payment", "throw"), ("receipt", "sleep_forever"), ("receipt", "write_to_null")])
+def test_the_customer_who_causes_a_failure_is_refused_at_every_node_and_named(shop, tmp_path, place, bug):
+    def order(node, token, place="", bug=""):
+        return node.post("/orders", json={"place": place, "bug": bug}, headers={"Authorization": "Bearer " + token})
+
+    people = People(tmp_path)
+    eve, kim = (people.token("customer", sub=name) for name in ("eve", "kim"))
+    shop.start(SHORT_STEPS | people.settings | {"http.managementToken": people.token("manager", sub="boss")})
+    if bug != "throw":
+        with contextlib.suppress(requests.ConnectionError):
+            order(shop.leader(), eve, place, bug)
+        shop.dead_letters(1)
+        shop.wait_until_it_serves()
+    flaw = (place, bug) if bug == "throw" else ()
+    for node in shop.nodes:
+        refused = shop.wait(lambda: [answer for answer in [order(node, eve, *flaw)] if answer.status_code == 429], "a refusal")[0]
+        assert int(refused.headers["Retry-After"]) > 0
+        assert order(node, kim).status_code == 201
+        shop.wait(lambda: any("eve" in line["client"] for line in logged(node, "a budget is used up")), "her name in the log")
+    assert "opened" not in circuit_of(shop, "payment")
+
+
 def test_a_stuck_step_does_not_prevent_a_graceful_stop_and_its_message_is_kept(shop, hold):
-    shop.start(LONG_STEPS)
+    shop.start({"runtime.stepTimeoutMs": 4000})
     leader = shop.leader()
     number = shop.order("receipt", str(hold))
-    shop.wait(lambda: threads_of(leader)["stuck"], "a stuck step")
+    shop.wait_for_step(f"receipt/{number}")
     leader.session.close()
     leader.terminate()
     assert leader.wait_for_exit(15) == 0

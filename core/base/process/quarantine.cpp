@@ -1,4 +1,4 @@
-// An entry of the file is a line "step BUILD NAMES IDENTITY", in hexadecimal, and then the lines of its report.
+// An entry of the file is a line "step BUILD NAMES IDENTITY SENDER TIME", in hexadecimal, and then the lines of its report.
 #include "core/base/process/quarantine.hpp"
 
 #include <fcntl.h>
@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstring>
+#include <deque>
 #include <fstream>
 #include <map>
 #include <mutex>
@@ -25,6 +26,7 @@ constexpr std::size_t recent_crashes_max = 8;
 struct quarantine_state {
   std::mutex mutex;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> reports;  // by names and identity
+  std::deque<std::pair<std::uint64_t, std::uint64_t>> returned;            // of those, oldest first
   std::vector<quarantine::entry> recent;
   std::string file;
 };
@@ -77,14 +79,30 @@ void quarantine::check(const step_label& label) {
   auto& all = the_quarantine();
   const std::lock_guard lock(all.mutex);
   if (const auto at = all.reports.find({names_of(label), label.identity}); at != all.reports.end()) throw quarantined(at->second);
+  if (label.sender.has_budget() && sender_quarantine::of_process().bars(label.sender, names_of(label), sender_quarantine::wall_ms()))
+    throw quarantined(std::string(label.message) + " of " + std::string(label.context) +
+                      " was not run, because it has crashed or not returned for other requests of the same sender.");
 }
 
 void quarantine::add(entry e) {
   if (e.build != build_id()) return;
   auto& all = the_quarantine();
   const std::lock_guard lock(all.mutex);
-  all.reports.try_emplace({e.names, e.identity}, std::move(e.report));
+  if (!all.reports.try_emplace({e.names, e.identity}, std::move(e.report)).second) return;
   marks_[e.identity % marks_.size()] = true;
+  sender_quarantine::of_process().add({e.sender, e.names, e.identity, e.at_ms});
+}
+
+void quarantine::note_return(std::uint64_t names, std::uint64_t identity) {
+  sender_quarantine::of_process().note_return(names, identity);
+  auto& all = the_quarantine();
+  const std::lock_guard lock(all.mutex);
+  all.returned.emplace_back(names, identity);
+  if (all.returned.size() <= returned_max) return;
+  const auto mark = all.returned.front().second % marks_.size();
+  all.reports.erase(all.returned.front());
+  all.returned.pop_front();
+  marks_[mark] = std::ranges::any_of(all.reports, [mark](const auto& r) { return r.first.second % marks_.size() == mark; });
 }
 
 void quarantine::open(const std::filesystem::path& file) {
@@ -92,7 +110,8 @@ void quarantine::open(const std::filesystem::path& file) {
   std::ifstream in(file);
   for (std::string line; std::getline(in, line);) {
     std::string head;
-    if (entry e; std::istringstream(line) >> head >> std::hex >> e.build >> e.names >> e.identity && head == entry_head)
+    if (entry e;
+        std::istringstream(line) >> head >> std::hex >> e.build >> e.names >> e.identity >> e.sender.bits >> e.at_ms && head == entry_head)
       stored.push_back(std::move(e));
     else if (!stored.empty() && !line.empty())
       stored.back().report.append(stored.back().report.empty() ? "" : "\n").append(line);
@@ -117,9 +136,10 @@ int quarantine::begin_entry(const step_label& label) noexcept {
   const auto* const path = crash_file.load();
   const int file = path == nullptr ? -1 : ::open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (file < 0) return file;
-  std::array<char, 64> line{'\n'};  // the previous entry may have been cut off
+  std::array<char, 96> line{'\n'};  // the previous entry may have been cut off
   auto* end = std::ranges::copy(entry_head, line.data() + 1).out;
-  for (const auto number : {build_id(), names_of(label), label.identity}) {
+  const auto now_ms = static_cast<std::uint64_t>(sender_quarantine::wall_ms());
+  for (const auto number : {build_id(), names_of(label), label.identity, label.sender.bits, now_ms}) {
     *end++ = ' ';
     end = std::to_chars(end, &line.back(), number, 16).ptr;
   }

@@ -1,7 +1,7 @@
 // The steps that this process must not run again, because they crashed a process or did not return. Thread-safe.
 //
 // A crash is stored in a file, and is passed on to the other nodes. It applies only to the build that crashed, so a corrected program runs
-// the step again. A timeout is kept in memory only.
+// the step again. A timeout is kept in memory only. Both also count against the sender (sender_quarantine.hpp).
 #pragma once
 
 #include <array>
@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/process/sender_quarantine.hpp"
 #include "core/base/process/step_label.hpp"
 
 namespace crema::process {
@@ -28,14 +29,21 @@ class quarantine {
     std::uint64_t names = 0;  ///< names_of() the step
     std::uint64_t identity = 0;
     std::string report;
+    sender_id sender = {};  ///< only of a step that has failed on this node, like its time
+    std::int64_t at_ms = 0;
   };
 
-  /// False for almost every step, at the cost of one load.
-  static bool may_contain(std::uint64_t identity) noexcept { return marks_[identity % marks_.size()].load(std::memory_order_relaxed); }
+  /// False for almost every step, without a lock.
+  static bool may_contain(const step_label& label) noexcept {
+    return marks_[label.identity % marks_.size()].load(std::memory_order_relaxed) || sender_quarantine::may_bar(label.sender);
+  }
   /// Throws quarantined if the step must not run.
   static void check(const step_label& label);
   /// Ignores an entry of another build.
   static void add(entry e);
+  /// A step that had timed out has returned. It is forgotten once `returned_max` others have returned, too.
+  static void note_return(std::uint64_t names, std::uint64_t identity);
+  static constexpr std::size_t returned_max = 64;
 
   /// Adds the crashes of earlier runs from this file, and has the crash handler append to it. Call it once, before any step runs.
   static void open(const std::filesystem::path& file);

@@ -4,9 +4,9 @@
 // The watchdog sees a step that does not end, and the crash handler sees the one that crashed. Both put it into quarantine. From then on
 // that step throws instead of running, so each caller needs only its usual handling of an exception.
 //
-// An abandoned step never returns to its caller, and no destructor on its stack runs. So a lock or a snapshot around a step needs a
-// critical_section, and everything that the author's code can see must be kept alive by the stack, or by an object that is then never
-// destroyed.
+// An abandoned step never returns to its caller, and no destructor on its stack runs: if it ends, its thread ends. So a lock or a snapshot
+// around a step needs a critical_section, and everything that the author's code can see must be kept alive by the stack, or by an object
+// that is then never destroyed. Nothing may refer to that stack afterwards.
 #pragma once
 
 #include <stdexcept>
@@ -22,7 +22,7 @@ class step {
  public:
   /// Throws quarantined.
   explicit step(const step_label& label) {
-    if (quarantine::may_contain(label.identity)) quarantine::check(label);
+    if (quarantine::may_contain(label)) quarantine::check(label);
     current = &label;
     if (thread_ != nullptr) outer_ == nullptr ? thread_->enter_step(label) : thread_->enter_inner_step(label);
   }

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/base/process/sender_id.hpp"
+
 namespace crema::process {
 
 /// Names a step (step.hpp). The texts belong to the declaration, so they outlive the step and contain no customer data.
@@ -12,6 +14,7 @@ struct step_label {
   std::uint64_t aggregate = 0;  ///< 0: none
   /// With the two texts, it identifies the input. It must be the same after a restart, and on another node.
   std::uint64_t identity = 0;
+  sender_id sender = {};
 };
 
 /// Combines the parts of an identity.

@@ -1,6 +1,7 @@
 #include "core/base/process/watchdog.hpp"
 
 #include <algorithm>
+#include <condition_variable>
 #include <list>
 #include <mutex>
 #include <optional>
@@ -31,18 +32,22 @@ class watch {
   struct lost_thread {
     stuck_step step;
     const void* owner;  // null once that has ended
+    const watched_thread* thread;
+    std::uint64_t names, identity;  // as in the quarantine
   };
 
   watch() {
     std::thread([this] { run(); }).detach();
   }
 
-  std::mutex mutex;  // guards the next five; locked before a pool's
+  std::mutex mutex;  // guards the next six; locked before a pool's
   watchdog::settings settings;
   std::list<thread_entry> threads;
   std::vector<worker_pool*> pools;
   std::vector<loop_pool*> loop_pools;
   std::vector<lost_thread> lost;
+  bool is_exhausted = false;
+  std::condition_variable has_lost;
 
  private:
   [[noreturn]] void run() {
@@ -67,8 +72,8 @@ class watch {
 
   bool is_lost(thread_entry& e) {
     auto& thread = *e.thread;
-    const bool is_in_the_way = thread.busy_time() >= watchdog::stuck_after && thread.pool() != nullptr &&
-                               thread.pool()->is_stopping(thread.owner()) && !thread.is_in_critical_section();
+    const bool is_in_the_way = thread.samples_in_steps() > 1 && thread.pool() != nullptr && !thread.is_in_critical_section() &&
+                               thread.pool()->stopping_time(thread.owner()) >= settings.step_timeout;
     if (!is_in_the_way && thread.step_age() < std::min(watchdog::stuck_after, settings.step_timeout)) {
       e.stuck.reset();
       return false;
@@ -92,10 +97,12 @@ class watch {
     if (pool == pools.end() || e.thread->is_in_critical_section()) return e.thread->abort_step();
     const auto report = step.name() + " did not return within " + std::to_string(settings.step_timeout.count()) +
                         " ms (runtime.stepTimeoutMs). Stack trace:" + step.stack_text();
-    if (has_timed_out) quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, report});
-    lost.push_back({std::move(step), e.thread->owner()});
+    const auto names = quarantine::names_of(label);
+    if (has_timed_out) quarantine::add({quarantine::build_id(), names, label.identity, report, label.sender, sender_quarantine::wall_ms()});
+    lost.push_back({std::move(step), e.thread->owner(), e.thread, names, label.identity});
     (*pool)->replace(*e.thread, report);
-    if (lost.size() == watchdog::lost_threads_max && settings.on_exhausted) settings.on_exhausted();
+    has_lost.notify_all();
+    if (lost.size() == watchdog::lost_threads_max && !std::exchange(is_exhausted, true) && settings.on_exhausted) settings.on_exhausted();
   }
 };
 
@@ -125,6 +132,21 @@ std::vector<stuck_step> watchdog::stuck_steps(const void* owner) {
 std::size_t watchdog::lost_threads() {
   const std::lock_guard lock(the_watch().mutex);
   return the_watch().lost.size();
+}
+
+bool watchdog::is_exhausted() {
+  const std::lock_guard lock(the_watch().mutex);
+  return the_watch().is_exhausted;
+}
+
+void watchdog::give_back(const watched_thread& thread) {
+  auto& w = the_watch();
+  std::unique_lock lock(w.mutex);
+  while (std::ranges::count(w.lost, &thread, &watch::lost_thread::thread) == 0) w.has_lost.wait(lock);
+  const auto own = std::ranges::find(w.lost, &thread, &watch::lost_thread::thread);
+  quarantine::note_return(own->names, own->identity);
+  if (w.settings.on_given_back) w.settings.on_given_back(own->step);
+  w.lost.erase(own);
 }
 
 void watchdog::add(watched_thread& thread) {

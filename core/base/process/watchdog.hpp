@@ -1,7 +1,8 @@
 // One thread for the whole process, which samples all watched threads: every 5 ms while steps run, and every 100 ms otherwise.
 //
 // A step that holds its thread for `stuck_after` is reported. At the step timeout it is abandoned and quarantined, and its pool replaces
-// the thread. Time in which the watchdog itself did not run is not counted, so a paused process loses no thread. Thread-safe.
+// the thread. That thread is lost until the step ends. Time in which the watchdog itself did not run is not counted, so a paused process
+// loses no thread. Thread-safe.
 #pragma once
 
 #include <chrono>
@@ -29,6 +30,8 @@ class watchdog {
     std::function<void(const stuck_step&)> on_stuck = {};
     /// Called once, in the same way, when lost_threads_max is reached.
     std::function<void()> on_exhausted = {};
+    /// Called in the same way when an abandoned step ends.
+    std::function<void(const stuck_step&)> on_given_back = {};
   };
   static void configure(settings s);
 
@@ -36,6 +39,10 @@ class watchdog {
   static std::vector<stuck_step> stuck_steps(const void* owner = nullptr);
   /// If it is not 0, the process must end without running destructors: such a thread may still use the declaration.
   static std::size_t lost_threads();
+  /// Whether they have ever reached lost_threads_max.
+  static bool is_exhausted();
+  /// By a thread whose abandoned step has ended. Returns once the watchdog no longer uses the thread's stack.
+  static void give_back(const watched_thread& thread);
 
   // For the constructors and destructors of these classes.
   static void add(watched_thread& thread);

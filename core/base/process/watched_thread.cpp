@@ -54,10 +54,21 @@ watched_thread::~watched_thread() {
   if (const stack_t none{nullptr, SS_DISABLE, 0}; !signal_stack_.empty()) ::sigaltstack(&none, nullptr);
 }
 
-void watched_thread::park() noexcept {
-  state_ &= ~in_engine;
-  for (;;) ::pause();
+// NOLINTBEGIN(cert-err52-cpp): an exception would run the destructors, whose objects now belong to other threads
+bool watched_thread::run(const std::function<void()>& code) {
+  if (setjmp(in_run_) != 0) return false;
+  code();
+  return true;
 }
+
+// Outside a pool, the watchdog ends the process instead of letting this go on.
+void watched_thread::give_back() noexcept {
+  state_ &= ~in_engine;
+  watchdog::give_back(*this);
+  step::current = nullptr;
+  std::longjmp(in_run_, 1);
+}
+// NOLINTEND(cert-err52-cpp)
 
 bool watched_thread::sample(std::chrono::milliseconds elapsed) {
   const auto now = state_.load(std::memory_order_acquire), before = std::exchange(seen_, now);
@@ -68,14 +79,11 @@ bool watched_thread::sample(std::chrono::milliseconds elapsed) {
     processor_time_before_.reset();
     description_.reset();
   }
-  if (const auto* const of_job = owner(); std::exchange(seen_owner_, of_job) != of_job || !is_in_step) {
-    samples_in_steps_ = 0;
-    busy_time_ = {};
-  }
+  if (const auto* const of_job = owner(); std::exchange(seen_owner_, of_job) != of_job || !is_in_step) samples_in_steps_ = 0;
   if (!is_in_step) return now != before;
   const bool waits_for_engine = now == before && (now & in_engine) != 0;  // a slow disk is not the step's fault
   if (samples_in_this_step_++ > 0 && !waits_for_engine) step_age_ += elapsed;
-  if (samples_in_steps_++ > 0) busy_time_ += elapsed;
+  ++samples_in_steps_;
   return true;
 }
 

@@ -6,7 +6,9 @@
 
 #include <atomic>
 #include <chrono>
+#include <csetjmp>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,7 +33,10 @@ class watched_thread {
   /// Null if this thread is not watched.
   static constinit inline thread_local watched_thread* current = nullptr;
 
-  // By the thread itself. If its step was abandoned, only enter_step() returns.
+  /// A thread of a pool runs all its steps in here. Returns false if one of them was abandoned, and has ended.
+  bool run(const std::function<void()>& code);
+
+  // By the thread itself. If its step was abandoned, these return from run() instead.
   void set_owner(const void* of_job) noexcept { owner_.store(of_job, std::memory_order_relaxed); }
   void enter_step(const step_label& label) noexcept {
     label_.store(&label, std::memory_order_relaxed);
@@ -60,9 +65,7 @@ class watched_thread {
   /// How many samples in a row have seen a step, and how many have seen the present one.
   std::uint32_t samples_in_steps() const noexcept { return samples_in_steps_; }
   std::uint32_t samples_in_this_step() const noexcept { return samples_in_this_step_; }
-  /// Of the present step, and of all steps since a sample saw none.
   std::chrono::milliseconds step_age() const noexcept { return step_age_; }
-  std::chrono::milliseconds busy_time() const noexcept { return busy_time_; }
   const worker_pool* pool() const noexcept { return pool_; }
   /// Of the job that it runs for its pool.
   const void* owner() const noexcept { return owner_.load(std::memory_order_relaxed); }
@@ -86,9 +89,9 @@ class watched_thread {
   static constexpr std::uint64_t in_step = 1, in_engine = 2, abandoned = 4, next_call = 8, next_step = std::uint64_t{1} << 32U;
 
   void change_state(std::uint64_t by) noexcept {
-    if ((state_.fetch_add(by, std::memory_order_acq_rel) & abandoned) != 0) park();
+    if ((state_.fetch_add(by, std::memory_order_acq_rel) & abandoned) != 0) give_back();
   }
-  [[noreturn]] void park() noexcept;
+  [[noreturn]] void give_back() noexcept;
   void request_stack() const;
   static void on_stack_request(int signal);
 
@@ -100,6 +103,7 @@ class watched_thread {
   const pthread_t handle_ = ::pthread_self();
   const pid_t id_;
   std::vector<char> signal_stack_;
+  std::jmp_buf in_run_{};
 
   // Written by the signal handler, before `captured_step_`.
   step_label captured_label_;
@@ -109,7 +113,7 @@ class watched_thread {
   // Of the watchdog's thread.
   std::uint64_t seen_ = 0, asked_step_ = 0;
   std::uint32_t samples_in_steps_ = 0, samples_in_this_step_ = 0;
-  std::chrono::milliseconds step_age_{0}, busy_time_{0};
+  std::chrono::milliseconds step_age_{0};
   const void* seen_owner_ = nullptr;
   std::chrono::nanoseconds processor_time_{0};
   std::optional<std::chrono::nanoseconds> processor_time_before_;  // of the present step

@@ -51,12 +51,13 @@ void worker_pool::stop() {
 
 void worker_pool::prepare_to_stop(const void* owner) {
   const std::lock_guard lock(mutex_);
-  stopping_.push_back(owner);
+  stopping_since_.try_emplace(owner, std::chrono::steady_clock::now());
 }
 
-bool worker_pool::is_stopping(const void* owner) const {
+std::chrono::steady_clock::duration worker_pool::stopping_time(const void* owner) const {
   const std::lock_guard lock(mutex_);
-  return std::ranges::count(stopping_, owner) > 0;
+  const auto since = stopping_since_.find(owner);
+  return since == stopping_since_.end() ? std::chrono::seconds(0) : std::chrono::steady_clock::now() - since->second;
 }
 
 void worker_pool::await_jobs_of(const void* owner) {
@@ -64,7 +65,7 @@ void worker_pool::await_jobs_of(const void* owner) {
   ++awaiting_jobs_;
   job_ended_.wait(lock, [&] { return has_stopped_ || !has_jobs_of(owner); });
   --awaiting_jobs_;
-  std::erase(stopping_, owner);
+  stopping_since_.erase(owner);
   lock.unlock();
   watchdog::forget_owner(owner);
 }
@@ -113,33 +114,38 @@ bool worker_pool::may_continue_slowly(worker& w, group_id group) const noexcept 
   return w.home != nullptr ? !std::exchange(w.has_worked, true) : !lanes_[group].is_isolated;
 }
 
-[[gnu::flatten]] void worker_pool::work(worker& w) {
+// A thread that comes back from an abandoned step has outlived its worker, and perhaps the pool.
+void worker_pool::work(worker& w) {
   schedule_as_batch();
   current = &w;
-  {
-    watched_thread watched(lane_of(w).name, this);
-    std::unique_lock lock(mutex_);
-    w.watched = &watched;
-    while (auto* const j = take(w, lock)) {
-      lock.unlock();
-      w.group.store(no_group, std::memory_order_relaxed);
-      w.has_worked = false;
-      const bool runs_again = run(j);
-      if (runs_again) {
-        std::unique_lock again(mutex_);
-        if (auto* const woken = w.next.exchange(nullptr)) {
-          shared_.queue.push_back(woken);
-          wake_one(shared_);
-        }
-        auto& own = lanes_[w.group];
-        share(own.is_isolated ? own : shared_, j, std::move(again));
-      }
-      lock.lock();
-    }
-    w.watched = nullptr;
+  if (watched_thread watched(lane_of(w).name, this); !watched.run([&] { run_jobs(w, watched); })) {
+    current = nullptr;
+    return;
   }
   const std::lock_guard lock(mutex_);
   w.has_ended = true;
+}
+
+[[gnu::flatten]] void worker_pool::run_jobs(worker& w, watched_thread& watched) {
+  std::unique_lock lock(mutex_);
+  w.watched = &watched;
+  while (auto* const j = take(w, lock)) {
+    lock.unlock();
+    w.group.store(no_group, std::memory_order_relaxed);
+    w.has_worked = false;
+    const bool runs_again = run(j);
+    if (runs_again) {
+      std::unique_lock again(mutex_);
+      if (auto* const woken = w.next.exchange(nullptr)) {
+        shared_.queue.push_back(woken);
+        wake_one(shared_);
+      }
+      auto& own = lanes_[w.group];
+      share(own.is_isolated ? own : shared_, j, std::move(again));
+    }
+    lock.lock();
+  }
+  w.watched = nullptr;
 }
 
 // Null: the worker ends.

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <deque>
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -43,10 +44,10 @@ class worker_pool {
   /// Waits for the jobs whose owner is the pool, then ends the threads. Jobs that are submitted later do not run.
   void stop();
 
-  /// From now on, a thread that is busy with this owner's steps for watchdog::stuck_after is abandoned, so that await_jobs_of() need not
-  /// wait for the timeout.
+  /// Each step that runs now gets its whole timeout. A job that still runs steps after that is abandoned, so that await_jobs_of() ends.
   void prepare_to_stop(const void* owner);
-  bool is_stopping(const void* owner) const;
+  /// Since prepare_to_stop(); 0 without it.
+  std::chrono::steady_clock::duration stopping_time(const void* owner) const;
   /// Waits until none of its jobs runs or is queued, and forgets the owner.
   void await_jobs_of(const void* owner);
 
@@ -123,6 +124,7 @@ class worker_pool {
 
   bool may_continue_slowly(worker& w, group_id group) const noexcept;
   void work(worker& w);
+  void run_jobs(worker& w, watched_thread& watched);
   job take(worker& w, std::unique_lock<std::mutex>& lock);
   void supervise(worker& w, std::chrono::steady_clock::time_point now);
   void share(lane& to, job j, std::unique_lock<std::mutex> lock);
@@ -140,8 +142,8 @@ class worker_pool {
   lane& shared_;
   std::list<worker> workers_;
   std::condition_variable job_ended_;
-  std::size_t awaiting_jobs_ = 0;  // threads
-  std::vector<const void*> stopping_;
+  std::size_t awaiting_jobs_ = 0;                                                // threads
+  std::map<const void*, std::chrono::steady_clock::time_point> stopping_since_;  // by owner
   bool has_stopped_ = false;
   std::atomic<std::size_t> isolated_{0};  // groups
 };

@@ -9,31 +9,45 @@ namespace cafe {
 
 namespace {
 
-// The oldest place of the network that has the most, if that has more than the guest's would have. Networks are compared from the widest
-// to the single address, so many addresses of one network count as one.
+bool is_on_site(const guest_network& g) { return g.guest_network >= guest_network::on_site; }
+
+// Its leading bits are those of the address, and so those of its networks.
+std::int32_t path_of(const auto& guest) { return guest.guest_network << guest_number::bits | guest.number; }
+
+// The oldest place of whoever has the most, if that is more than the guest would have. Networks are compared first, from the widest to the
+// single address, and then guests. So many addresses of one network count as one.
 std::optional<quota_place> place_that_yields(std::vector<quota_place> places, std::int32_t guest) {
-  std::erase_if(places, [](const auto& p) { return p.guest_network == crema::guest_network::on_site; });
   bool is_found = false;
-  for (const auto shift : crema::guest_network::shifts) {
+  const auto narrow_down = [&](int shift) {
     std::map<std::int32_t, std::size_t> counts{{guest >> shift, 0}};
-    for (const auto& p : places) ++counts[p.guest_network >> shift];
+    for (const auto& p : places) ++counts[path_of(p) >> shift];
     const auto [heaviest, most] = *std::ranges::max_element(counts, {}, [](const auto& count) { return count.second; });
     is_found = is_found || most > counts[guest >> shift] + 1;
-    std::erase_if(places, [&, kept = is_found ? heaviest : guest >> shift](const auto& p) { return p.guest_network >> shift != kept; });
-  }
+    std::erase_if(places, [&, kept = is_found ? heaviest : guest >> shift](const auto& p) { return path_of(p) >> shift != kept; });
+  };
+  for (const auto shift : guest_network::shifts) narrow_down(shift + guest_number::bits);
+  narrow_down(0);
   return is_found ? std::optional(places.front()) : std::nullopt;
 }
 
 }  // namespace
 
+guest_number guest_number::of(std::string_view digest) {
+  std::int32_t number = 0;
+  for (const char c : digest) number = (number * 31 + static_cast<unsigned char>(c)) % (1 << bits);
+  return {number};
+}
+
 result<outcome> decide(const guest_quota& s, const take_quota& c, const given& g) {
   const auto all_max = g.setting<std::int64_t>("guests.unpaidMax");
-  const auto room_there =
-      g.setting<std::int64_t>("guests.unpaidPerAddressMax") - std::ranges::count(s.places, c.guest_network, &quota_place::guest_network);
-  const auto room = (c.guest_network == crema::guest_network::on_site && all_max > 0 ? quota_places_max : all_max) - std::ssize(s.places);
+  const auto is_there = [&](const quota_place& p) { return p.guest_network == c.guest_network; };
+  const auto room_there = g.setting<std::int64_t>("guests.unpaidPerAddressMax") - std::ranges::count_if(s.places, is_there);
+  const auto room = (is_on_site(c) && all_max > 0 ? quota_places_max : all_max) - std::ssize(s.places);
   const reached_limit is_last{std::min(room, room_there) <= 1};
   if (room_there > 0 && room > 0) return record_event<quota_taken>(c, is_last);
-  if (const auto other = room_there > 0 && all_max > 0 ? place_that_yields(s.places, c.guest_network) : std::nullopt)
+  auto rivals = s.places;
+  std::erase_if(rivals, [&](const quota_place& p) { return !is_there(p) && (room_there <= 0 || is_on_site(p)); });
+  if (const auto other = all_max > 0 ? place_that_yields(std::move(rivals), path_of(c)) : std::nullopt)
     return record_event<quota_taken>(c, is_last).also<quota_yielded>(*other);  // the first is the reply
   return wording{c.language}.conflict({}, "Too many orders are waiting to be paid. Please order at the counter.",
                                       "결제를 기다리는 주문이 너무 많습니다. 카운터에서 주문해 주세요.");

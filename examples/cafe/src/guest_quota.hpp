@@ -15,7 +15,16 @@ struct reached_limit {
   static field_list fields() { return {field<&reached_limit::reached_limit>("reachedLimit")}; }
 };
 
-using quota_place = facts<order_id, guest_network, reached_limit>;
+/// Tells the guests at one address apart. Many keys share each number, so it identifies nobody.
+struct guest_number {
+  static constexpr int bits = 12;
+  static guest_number of(std::string_view digest);
+
+  std::int32_t number = 0;
+  static field_list fields() { return {field<&guest_number::number>("guestNumber").hide()}; }
+};
+
+using quota_place = facts<order_id, guest_network, reached_limit, guest_number>;
 
 struct quota_places {
   std::vector<quota_place> places{};
@@ -24,7 +33,7 @@ struct quota_places {
 
 struct quota_taken : event<"GuestQuotaTaken", quota_place> {};
 struct quota_released : event<"GuestQuotaReleased", order_id> {};
-/// The quota was full, and the order has lost its place to a guest whose network has fewer.
+/// The quota was full, and the order has lost its place to a guest who has fewer, or whose network has.
 struct quota_yielded : event<"GuestQuotaYielded", order_id> {};
 
 struct guest_quota : state<"guestQuota", quota_places> {};
@@ -34,7 +43,7 @@ void evolve(guest_quota&, const quota_released&);
 void evolve(guest_quota&, const quota_yielded&);
 inline bool archived(const guest_quota& s) { return s.places.empty(); }
 
-struct take_quota : command<"take_quota", order_id, guest_network, language> {};
+struct take_quota : command<"take_quota", order_id, guest_network, language, guest_number> {};
 struct release_quota : command<"release_quota", order_id> {};
 /// Releases the slot after a minute. Otherwise a guest could bypass the limit by ordering and canceling repeatedly.
 struct release_quota_later : command<"release_quota_later", order_id> {};

@@ -69,7 +69,7 @@ result<outcome> decide(const order& s, const place_order& c, const given& g) {
   auto paying = wanted.method == payment_method::counter ? pay_at_counter(wanted, g) : pay_at_provider(wanted, say, g);
   if (!paying || !c.guest_digest || g.reply<quota_taken>()) return paying;
   const order_id number{g.number()};  // asked last, so that the guest's other orders wait for this one only briefly
-  return ask<take_quota>(number, c, language{c.language});
+  return ask<take_quota>(number, c, language{c.language}, guest_number::of(*c.guest_digest));
 }
 
 }  // namespace cafe

@@ -97,8 +97,8 @@ struct test_cafe {
 
 using numbers = std::vector<std::int64_t>;
 
-place_order milk_for_guest(std::int32_t network) {
-  return compose<place_order>(place_order{}, basket_items{{{2, 1}}}, amt{krw(2000)}, guest_digest{"digest"}, guest_network{network},
+place_order milk_for_guest(std::int32_t network, const std::string& digest = "digest") {
+  return compose<place_order>(place_order{}, basket_items{{{2, 1}}}, amt{krw(2000)}, guest_digest{digest}, guest_network{network},
                               contact{.email = "kim@example.com"});
 }
 
@@ -292,6 +292,17 @@ TEST_CASE("given a full quota, then the oldest unpaid order of the network with 
   CHECK(c.get("/orders/1")["status"] == "AwaitingPayment");
   CHECK(c.get("/orders/2")["status"] == "OrderCanceled");
   CHECK((orders(0x400) && orders(0x500) && !orders(0x600)));
+  c.node.verify();
+}
+
+TEST_CASE("given a full address, then the oldest unpaid order of the guest with the most yields to another guest there") {
+  test_cafe c(json::object(), {{"guests.unpaidPerAddressMax", std::int64_t{3}}});
+  const auto wifi = guest_network::on_site + 1, owners_phone = guest_network::on_site + 2;
+  const auto orders = [&](std::int32_t network, const char* guest) { return c.node.try_create(milk_for_guest(network, guest)).ok(); };
+  CHECK((orders(wifi, "kim") && orders(wifi, "eve") && orders(wifi, "eve") && !orders(wifi, "eve") && !orders(wifi, "kim")));
+  CHECK((orders(owners_phone, "eve") && orders(wifi, "lee") && !orders(wifi, "park")));
+  CHECK(c.get("/orders/1")["status"] == "AwaitingPayment");
+  CHECK(c.get("/orders/2")["status"] == "OrderCanceled");
   c.node.verify();
 }
 

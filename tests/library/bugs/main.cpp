@@ -131,7 +131,12 @@ void apply(rows<summary>& all, const order_placed& e, const event_meta& m) {
 
 system_declaration declare() {
   system_builder s("bugs");
-  s.context<order>("order", "order", "orders").handles<place_order>().records<order_placed>().asks<pay>().on_create<place_order>();
+  s.context<order>("order", "order", "orders")
+      .handles<place_order>()
+      .records<order_placed>()
+      .asks<pay>()
+      .on_create<place_order>()
+      .permits("customer", {"create"});
   s.context<payment>("payment", "payment", "payments").handles<pay>().records<paid>();
   s.context<receipt>("receipt", "receipt", "receipts").handles<issue_receipt>().records<receipt_issued>();
   s.context<depot>("depot", "depot", "depots").handles<ship>().records<shipped>();

@@ -33,9 +33,9 @@ struct guest_network {
   static constexpr std::int32_t count = 4096;
   /// `guest_network >> shift` is the same within a provider, a site, a household and an address.
   static constexpr std::array<int, 4> shifts{8, 4, 2, 0};
-  static constexpr std::int32_t on_site = count;  ///< any address that staff have used recently
+  static constexpr std::int32_t on_site = count;  ///< is added for an address that staff have used recently
 
-  std::int32_t guest_network = 0;  ///< below `count`, or `on_site`
+  std::int32_t guest_network = 0;  ///< below `count`, unless `on_site` is added
 
   static field_list fields() { return {field<&guest_network::guest_network>(field_name).hide()}; }
 };

@@ -80,9 +80,9 @@ int overflow_the_stack(int depth) {
 }
 
 // Crashes in a step, and returns what that step throws in the next run; empty if it runs.
-std::string report_after(const std::function<void()>& fail, std::uint64_t identity) {
+std::string report_after(const std::function<void()>& fail, std::uint64_t identity, sender_id sender = {}) {
   const tests::temporary_directory logs;
-  const step_label label{"brew", "drink", 7, identity};
+  const step_label label{"brew", "drink", 7, identity, sender};
   crash_with([&] {
     quarantine::open(logs.path / "crashes.log");
     const watched_thread watched("test");
@@ -102,6 +102,27 @@ TEST_CASE("crash report: a step that kills the process is quarantined in the nex
   CHECK_THAT(report_after([] { overflow_the_stack(0); }, 12), Contains("SIGSEGV in brew") && Contains("overflow_the_stack"));
   CHECK_THAT(report_after([] { std::abort(); }, 13), Contains("SIGABRT in brew"));
   CHECK_THAT(report_after([] { std::exit(0); }, 14), Contains("SIGABRT in brew"));  // NOLINT(concurrency-mt-unsafe)
+}
+
+TEST_CASE("crash report: the next run refuses the sender, and after a second crash keeps her other steps of that rule from running") {
+  const auto eve = sender_id::user("eve");
+  const auto brew_for = [](sender_id sender) { run_step({"brew", "drink", 8, 20, sender}, [] {}); };
+  report_after([] { std::abort(); }, 21, eve);
+  CHECK(sender_quarantine::of_process().refusal(eve, sender_quarantine::wall_ms()));
+  CHECK_NOTHROW(brew_for(eve));
+  report_after([] { std::abort(); }, 22, eve);
+  CHECK_THROWS_WITH(brew_for(eve), Contains("the same sender"));
+  CHECK_NOTHROW(brew_for(sender_id::user("kim")));
+}
+
+TEST_CASE("quarantine: only the newest steps that have returned are remembered") {
+  const step_label label{"brew", "drink", 7, 30};
+  quarantine::add({quarantine::build_id(), quarantine::names_of(label), label.identity, "it timed out"});
+  quarantine::note_return(quarantine::names_of(label), label.identity);
+  for (std::size_t other = 1; other < quarantine::returned_max; ++other) quarantine::note_return(0, other);
+  CHECK_THROWS_AS(run_step(label, [] {}), quarantined);
+  quarantine::note_return(0, 0);
+  CHECK_NOTHROW(run_step(label, [] {}));
 }
 
 TEST_CASE("crash report: a step that only ran beside the crash is not quarantined") {

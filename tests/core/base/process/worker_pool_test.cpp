@@ -2,9 +2,11 @@
 #include "core/base/process/worker_pool.hpp"
 
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <catch2/catch.hpp>
+#include <filesystem>
 #include <future>
 
 #include "core/base/process/step.hpp"
@@ -132,7 +134,9 @@ TEST_CASE("worker pool: a step that spins loses its priority, and the thread tha
   ++g.arrived;
 }
 
-TEST_CASE("watchdog: given a step that does not end, then it is abandoned with its stack, and throws from then on") {
+TEST_CASE(
+    "watchdog: given a step that does not end, then it is abandoned with its stack, throws from then on, and holds its thread until it "
+    "ends") {
   auto& late = gate::closed();
   task_pool pool(100ms);
   const auto lost_before = watchdog::lost_threads();
@@ -149,7 +153,8 @@ TEST_CASE("watchdog: given a step that does not end, then it is abandoned with i
                 task_pool::slow, [] {}, 1025)
             .get() == "done");
   late.open();  // if the step returned now, its promise would be set twice, which ends the process
-  CHECK(eventually([&] { return late.arrived == 2; }));
+  CHECK(eventually([&] { return watchdog::stuck_steps(&pool).empty(); }));
+  CHECK((late.arrived == 2 && watchdog::lost_threads() == lost_before));
 }
 
 TEST_CASE("watchdog: a step is named before its timeout, and no longer once it has ended") {
@@ -190,19 +195,27 @@ TEST_CASE("watchdog: a step that waits for the engine is not abandoned") {
   CHECK(waits.get() == "done");
 }
 
-TEST_CASE("watchdog: a pool that stops does not wait for the timeout, and does not quarantine the step") {
-  auto& never = gate::closed();
-  std::shared_future<std::string> stuck;
-  {
-    task_pool pool;
-    stuck = pool.post(
-        task_pool::slow, [&never] { never.wait(); }, 2);
-  }
-  CHECK(stuck.get() != "done");
-  CHECK(task_pool()
-            .post(
-                task_pool::slow, [] {}, 2)
-            .get() == "done");
+TEST_CASE("watchdog: an abandoned step may end after its pool, also by an exception") {
+  auto& late = gate::closed();
+  std::atomic<pid_t> thread = 0;
+  const auto code = [&] {
+    thread = ::gettid();
+    late.wait();
+    throw std::runtime_error("too late");
+  };
+  CHECK_THAT(task_pool(100ms).post(task_pool::slow, code).get(), Contains("did not return"));
+  late.open();
+  CHECK(eventually([&] { return !std::filesystem::exists("/proc/self/task/" + std::to_string(thread)); }));
+}
+
+TEST_CASE("watchdog: a pool that stops waits for a stuck step within its timeout") {
+  auto& slow = gate::closed();
+  task_pool pool;
+  pool.prepare_to_stop(&pool);
+  const auto ended = pool.post(task_pool::slow, [&slow] { slow.wait(); });
+  REQUIRE(eventually([&] { return !watchdog::stuck_steps(&pool).empty(); }));
+  slow.open();
+  CHECK(ended.get() == "done");
 }
 
 TEST_CASE("step: the engine may run a step within a call from another") {

@@ -1,0 +1,112 @@
+// Honest customers and a manager order beside a customer whose input makes the payment's rule throw, and beside one who floods.
+#include <catch2/catch.hpp>
+#include <map>
+#include <stdexcept>
+
+#include "actors/supervision/services.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/values/nested.hpp"
+#include "testkit/seeds.hpp"
+#include "testkit/sim/asked.hpp"
+#include "testkit/sim/sites/site.hpp"
+#include "testkit/sim/tokens.hpp"
+#include "tests/sim/workloads.hpp"
+
+namespace crema::sim::senders_test {
+
+enum class layout : std::uint8_t { one_node, shards, cluster, microservices };
+
+constexpr std::int64_t poisonous_amount = 666, load_ms = 3000, patience_ms = 8000;
+constexpr int manager = 0, poisoner = 1, flooder = 2, first_honest = 3, honest_count = 5;
+
+result<outcome> run_buggy_rule(const actors::rule_call& call) {
+  bool is_poisonous = false;
+  for_each_value(call.command, [&](const field_place& at, const scalar& s) {
+    is_poisonous = is_poisonous || (at.field.name == "amt" && s == scalar(poisonous_amount));
+  });
+  if (is_poisonous && call.context.name == "payment") throw std::runtime_error("a bug");
+  return call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
+}
+
+// The payments of one shard serve 40 orders a second.
+class shop {
+ public:
+  shop(layout l, std::uint64_t seed) : system_(workload_of("cafeteria").declare()), random_(seed) {
+    if (l == layout::microservices) split_into_microservices(system_, {});
+    site_plan plan;
+    plan.declare = [this] { return system_; };
+    plan.actors.seed = plan.disk_seed = plan.transport_seed = seed;
+    for (const auto& setting : system_.settings) plan.actors.system[setting.name] = setting.default_value;
+    plan.actors.contexts["payment"] = {{.concurrent_max = 2, .queued_max = 20}, {}, actors::milliseconds(40), actors::milliseconds(60)};
+    plan.actors.run_rule = run_buggy_rule;
+    plan.server.tokens = required_tokens();
+    plan.commit_one_in = 8;
+    plan.transport_of = [](testing::virtual_node&, shard_id) { return nullptr; };
+    site_ = l == layout::microservices ? make_cluster(plan, 0, total_shards(system_, 1), random_, found_)
+            : l == layout::cluster     ? make_cluster(plan, 3, 1, random_, found_)
+                                       : make_one_node(plan, false, l == layout::shards ? 2 : 1, random_, found_);
+    for (int left = 400; site_->works() || !site_->why_not_converged().empty(); pass_ms(50)) REQUIRE(--left > 0);
+  }
+
+  /// Returns how often each sender has got each status.
+  std::map<int, std::map<unsigned, int>> offer_load() {
+    auto& door = *site_->facades().at(random_.below(site_->facades().size()));
+    door.shares = &shares_;
+    std::vector<std::pair<int, exchange_ptr>> sent;
+    for (std::int64_t at_ms = 0; at_ms < load_ms; at_ms += 5) {
+      const auto honest = first_honest + static_cast<int>(random_.below(honest_count));
+      for (const auto& [sender, period_ms] : {std::pair(flooder, 5), {poisoner, 50}, {honest, 200}, {manager, 500}})
+        if (at_ms % period_ms == 0) sent.emplace_back(sender, door.send(order_of(sender, sent.size() + 1)));
+      pass_ms(5);
+    }
+    const auto is_answered = [](const auto& one) { return one.second->answer.has_value(); };
+    for (auto left_ms = patience_ms; !std::ranges::all_of(sent, is_answered); pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
+    std::map<int, std::map<unsigned, int>> statuses;
+    for (const auto& [sender, x] : sent) ++statuses[std::min(sender, first_honest)][x->answer->status];
+    CHECK(found_.none());
+    return statuses;
+  }
+
+  bool has_opened_a_circuit() {
+    return std::ranges::any_of(site_->acting(), [](auto* n) {
+      return std::ranges::any_of(n->shared().contexts, [](const auto& c) { return c.bulkhead.opening.get().has_value(); });
+    });
+  }
+
+ private:
+  static std::string order_of(int sender, std::size_t number) {
+    const auto phone = "0101111000" + std::to_string(sender);
+    asked a;
+    a.number = number;
+    a.verb = http::method::post;
+    a.path = "/orders";
+    a.body = {{"phoneNumber", phone}, {"productName", "coffee"}, {"qty", 1}, {"amt", sender == poisoner ? poisonous_amount : 1000}};
+    a.token = sender == manager ? staff_token() : token_for({"customer"}, {{"phoneNumber", phone}});
+    return a.bytes();
+  }
+
+  void pass_ms(std::int64_t ms) {
+    for (const auto end_ms = site_->now_ms() + ms; site_->now_ms() < end_ms;) site_->take_step(std::chrono::milliseconds(1));
+  }
+
+  system_declaration system_;
+  testing::rng random_;
+  violations found_;
+  http::fair_shares shares_{{}, [] {}};
+  std::unique_ptr<site> site_;
+};
+
+TEST_CASE("senders: beside one whose requests throw and one who floods, every honest order succeeds") {
+  const auto l = GENERATE(layout::one_node, layout::shards, layout::cluster, layout::microservices);
+  const auto seed = GENERATE(range(testing::seeds(1).first, testing::seeds(1).second + 1));
+  shop s(l, seed);
+  auto statuses = s.offer_load();
+  CAPTURE(l, seed, nlohmann::json(statuses).dump());
+  CHECK(statuses[first_honest] == std::map<unsigned, int>{{201, 15}});
+  CHECK(statuses[manager] == std::map<unsigned, int>{{201, 6}});
+  CHECK((statuses[poisoner][429] > 0 && statuses[poisoner][201] == 0));
+  CHECK((statuses[flooder][503] > 0 && statuses[flooder][201] > 0));
+  CHECK_FALSE(s.has_opened_a_circuit());
+}
+
+}  // namespace crema::sim::senders_test
