@@ -9,7 +9,6 @@
 // and each commit waits briefly for more, so that it contains thousands of records.
 // Phone numbers are scattered, like those of real customers.
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -26,6 +25,7 @@
 #include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
+#include "core/base/text/text.hpp"
 #include "storage/node_store.hpp"
 #include "storage/queries/queries.hpp"
 
@@ -182,17 +182,11 @@ class loader {
   std::chrono::steady_clock::time_point shown_ = begun_;
 };
 
-std::optional<std::uint64_t> number(std::string_view text) {
-  std::uint64_t n = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  return error == std::errc{} && end == text.data() + text.size() && n > 0 ? std::optional(n) : std::nullopt;
-}
-
 }  // namespace
 
 int main(int argc, char** argv) try {
-  const auto orders = argc == 3 ? number(argv[2]) : std::nullopt;
-  if (!orders) {
+  const auto orders = argc == 3 ? crema::number_from<std::uint64_t>(argv[2]) : std::nullopt;
+  if (!orders || *orders == 0) {
     std::fputs("usage: bulk_load DIRECTORY ORDERS\n", stderr);
     return 2;
   }

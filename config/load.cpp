@@ -2,7 +2,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <filesystem>
 #include <fstream>
@@ -18,6 +17,7 @@
 #include <crema/text.hpp>
 #include "config/registry.hpp"
 #include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::config {
 
@@ -150,14 +150,6 @@ std::string shown(std::string_view s) {
   for (const char c : s.substr(0, shown_bytes_max)) out += static_cast<unsigned char>(c) < 0x20 || c == 0x7F ? '?' : c;
   if (s.size() > shown_bytes_max) out += "…";
   return out;
-}
-
-template <class T>
-std::optional<setting> number_from(std::string_view s) {
-  T n{};
-  const auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), n);
-  if (error != std::errc{} || end != s.data() + s.size()) return std::nullopt;
-  return n;
 }
 
 std::vector<std::string> split(std::string_view s) {

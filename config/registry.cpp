@@ -6,10 +6,10 @@
 #include <cmath>
 #include <crema/text.hpp>
 #include <nlohmann/json.hpp>
-#include <numeric>
 #include <stdexcept>
 
 #include "config/text_formats.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::config {
 
@@ -17,24 +17,6 @@ namespace {
 
 constexpr std::int64_t text_bytes_max = 4096;
 constexpr std::int64_t list_items_max = 256;
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-// Case-insensitive Levenshtein distance. Wrong case is the most common typo.
-std::size_t distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    auto diagonal = row[0];
-    row[0] = i;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const auto replaced = diagonal + (lower(a[i - 1]) == lower(b[j - 1]) ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, replaced});
-    }
-  }
-  return row.back();
-}
 
 std::string_view last_part(std::string_view name) { return name.substr(name.rfind('.') + 1); }
 
@@ -147,14 +129,14 @@ std::string_view registry::nearest(std::string_view name) const {
   std::string_view best;
   auto best_distance = std::max<std::size_t>(3, name.size() / 3) + 1;
   for (const auto& d : all_)
-    if (const auto far = distance(name, d.name); !d.constant && far < best_distance) {
+    if (const auto far = edit_distance(name, d.name); !d.constant && far < best_distance) {
       best = d.name;
       best_distance = far;
     }
   if (!best.empty()) return best;
   // The last component matches, but the section is wrong or missing.
   for (const auto& d : all_)
-    if (!d.constant && distance(last_part(name), last_part(d.name)) <= 1) return d.name;
+    if (!d.constant && edit_distance(last_part(name), last_part(d.name)) <= 1) return d.name;
   return {};
 }
 

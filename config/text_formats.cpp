@@ -4,22 +4,21 @@
 #include <cctz/time_zone.h>
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <optional>
 #include <string>
 
 #include <crema/money.hpp>
 #include "config/registry.hpp"
+#include "core/base/text/text.hpp"
 
 namespace crema::config {
 
 namespace {
 
 bool is_number_up_to(std::string_view s, unsigned max) {
-  unsigned n = 0;
-  const auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), n);
-  return error == std::errc{} && end == s.data() + s.size() && n <= max;
+  const auto n = number_from<unsigned>(s);
+  return n && *n <= max;
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include <crema/testing/system_data.hpp>
 
-#include <algorithm>
 #include <set>
 
 #include "core/queries/row_lookup.hpp"

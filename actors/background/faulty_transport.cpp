@@ -1,6 +1,5 @@
 #include "actors/background/faulty_transport.hpp"
 
-#include <algorithm>
 #include <atomic>
 #include <utility>
 

@@ -4,7 +4,6 @@
 // A part of the actor `arrivals`.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>

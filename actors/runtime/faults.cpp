@@ -1,11 +1,11 @@
 #include "actors/runtime/faults.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <nlohmann/json.hpp>
 #include <thread>
 
 #include <crema/text.hpp>
+#include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 
 namespace crema::actors {
@@ -64,9 +64,8 @@ rejection bad(std::string field, const std::string& fix) {
 }
 
 std::optional<std::uint64_t> number_of(std::string_view text) {
-  std::uint64_t n = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  return error == std::errc{} && end == text.data() + text.size() && n > 0 ? std::optional(n) : std::nullopt;
+  const auto n = number_from<std::uint64_t>(text);
+  return n && *n > 0 ? n : std::nullopt;
 }
 
 rejection unknown_context(std::string_view name, const system_declaration& system) {

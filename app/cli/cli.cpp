@@ -6,7 +6,6 @@
 #undef CLI
 
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 #include <iterator>
 #include <list>
@@ -22,6 +21,7 @@
 #include "config/registry.hpp"
 #include "config/text_formats.hpp"
 #include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/backlog.hpp"
 
@@ -977,11 +977,9 @@ class command_line {
     o.replay = args_.replay;
     o.microservices = args_.microservices;
     if (args_.restore_to.empty()) return o;
-    const auto* end = args_.restore_to.data() + args_.restore_to.size();
-    std::uint64_t sequence = 0;
     timestamp time;
-    if (const auto [stop, error] = std::from_chars(args_.restore_to.data(), end, sequence); error == std::errc{} && stop == end)
-      o.to_sequence = sequence;
+    if (const auto sequence = number_from<std::uint64_t>(args_.restore_to))
+      o.to_sequence = *sequence;
     else if (parse_iso_text(args_.restore_to, time))
       o.to_time = time;
     else

@@ -1,7 +1,6 @@
 #include "app/cli/remote.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <ostream>
@@ -111,17 +110,11 @@ class event_printer {
   bool is_incomplete_ = false;
 };
 
-std::optional<std::int64_t> whole_number(std::string_view text) {
-  std::int64_t n = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(n) : std::nullopt;
-}
-
 // "400-620" or "400"
 std::pair<std::int64_t, std::int64_t> range_ms(std::string_view text) {
   const auto dash = text.find('-');
-  const auto low = whole_number(text.substr(0, dash));
-  const auto high = dash == std::string_view::npos ? low : whole_number(text.substr(dash + 1));
+  const auto low = number_from<std::int64_t>(text.substr(0, dash));
+  const auto high = dash == std::string_view::npos ? low : number_from<std::int64_t>(text.substr(dash + 1));
   if (!low || !high) throw usage_error("--delay " + std::string(text) + ": must be milliseconds, such as 400-620 or 500");
   return {*low, *high};
 }
@@ -282,7 +275,7 @@ std::int64_t duration_ms(const char* option, std::string_view text) {
   constexpr std::int64_t number_max = 1'000'000'000;
   for (const auto& [unit, ms] : units) {
     if (!text.ends_with(unit)) continue;
-    const auto n = whole_number(text.substr(0, text.size() - unit.size()));
+    const auto n = number_from<std::int64_t>(text.substr(0, text.size() - unit.size()));
     if (n && *n >= -number_max && *n <= number_max) return *n * ms;
   }
   throw usage_error(std::string(option) + " " + std::string(text) + ": must be a number with its unit, such as 500ms, 30s, 2m or 1h");

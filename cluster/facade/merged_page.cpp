@@ -1,7 +1,6 @@
 #include "cluster/facade/merged_page.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <vector>
 
 #include "core/queries/row_order.hpp"

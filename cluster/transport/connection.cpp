@@ -7,10 +7,10 @@
 
 #include <algorithm>
 #include <boost/asio/write.hpp>
-#include <charconv>
 #include <utility>
 
 #include "cluster/transport/settings_comparison.hpp"
+#include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
 
 namespace crema::cluster {
@@ -44,11 +44,9 @@ std::optional<tcp::endpoint> numeric_endpoint(const std::string& address) {
   const auto [host, port] = host_and_port(address);
   error_code e;
   const auto numeric = net::ip::make_address(host, e);
-  std::uint16_t number = 0;
-  const char* const end = port.data() + port.size();
-  const auto [read_to, error] = std::from_chars(port.data(), end, number);
-  if (e || error != std::errc() || read_to != end) return std::nullopt;
-  return tcp::endpoint(numeric, number);
+  const auto number = number_from<std::uint16_t>(port);
+  if (e || !number) return std::nullopt;
+  return tcp::endpoint(numeric, *number);
 }
 
 connection::connection(tcp::socket socket, std::shared_ptr<ssl::context> tls, std::chrono::milliseconds silence_max,

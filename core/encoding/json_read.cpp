@@ -1,7 +1,6 @@
 // Parses JSON and text into records, and generates JSON Schemas. Input is untrusted: every error is a rejection that names the field and
 // the fix, never an exception. Pure and thread-safe. Names longer than nearest_length_max get no suggestion.
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -107,15 +106,9 @@ rejection unknown_field(const field_list& fields, const std::string& outer, std:
 
 bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 && c != '\t' && c != '\n'; }
 
-// The fast path for plain integers.
-bool parse_plain(std::string_view text, std::int64_t& out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  return error == std::errc{} && end == text.data() + text.size();
-}
-
 result<scalar> read_integer(const field_spec& f, std::string_view text) {
+  if (const auto plain = number_from<std::int64_t>(text)) return scalar(*plain);  // the fast path
   std::int64_t v = 0;
-  if (parse_plain(text, v)) return scalar(v);
   const auto found = parse_whole(text, v);
   if (found == numeral::ok) return scalar(v);
   return found == numeral::out_of_range ? out_of_range(f) : misread(f);
@@ -135,9 +128,9 @@ result<scalar> read_decimal(const field_spec& f, std::string_view text) {
 result<scalar> read_time(const field_spec& f, std::string_view text) {
   timestamp at;
   if (parse_iso_text(text, at)) return scalar(at.ms);
-  std::int64_t ms = 0;
-  if (!parse_plain(text, ms) || ms < first_timestamp_ms || ms > last_timestamp_ms) return misread(f);
-  return scalar(ms);
+  const auto ms = number_from<std::int64_t>(text);
+  if (!ms || *ms < first_timestamp_ms || *ms > last_timestamp_ms) return misread(f);
+  return scalar(*ms);
 }
 
 // Accepts 20210505 or 2021-05-05. The date must exist.

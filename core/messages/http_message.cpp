@@ -1,15 +1,12 @@
 #include <crema/external/http_message.hpp>
 
 #include <algorithm>
-#include <charconv>
 
 #include "core/base/text/text.hpp"
 
 namespace crema {
 
 namespace {
-
-constexpr char ascii_lower(char c) noexcept { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
 std::optional<std::string_view> find_header(const std::vector<http_header>& all, std::string_view name) noexcept {
   for (const auto& h : all)
@@ -18,18 +15,9 @@ std::optional<std::string_view> find_header(const std::vector<http_header>& all,
 }
 
 std::string form_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned byte = 0;
-    const auto* const digits = text.data() + i + 1;
-    if (text[i] == '%' && i + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-      out += static_cast<char>(byte);
-      i += 2;
-    } else {
-      out += text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return out;
+  std::string spaced(text);
+  std::ranges::replace(spaced, '+', ' ');
+  return percent_decoded(spaced);
 }
 
 }  // namespace

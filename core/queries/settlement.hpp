@@ -8,11 +8,9 @@
 // An item stays open until the last step, so the same request completes a settlement that has failed. Pure.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
-#include <vector>
 
 #include <crema/result.hpp>
 

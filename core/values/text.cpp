@@ -1,31 +1,9 @@
 #include <algorithm>
-#include <array>
 #include <crema/text.hpp>
 
 #include "core/base/text/text.hpp"
 
 namespace crema {
-
-namespace {
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-// Insertions, deletions, replacements and swaps of neighbours, letter case aside ("optimal string alignment").
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-  std::array<std::array<std::size_t, nearest_length_max + 1>, nearest_length_max + 1> d;
-  for (std::size_t i = 0; i <= a.size(); ++i) d[i][0] = i;
-  for (std::size_t k = 0; k <= b.size(); ++k) d[0][k] = k;
-  for (std::size_t i = 1; i <= a.size(); ++i)
-    for (std::size_t k = 1; k <= b.size(); ++k) {
-      const bool same = lower(a[i - 1]) == lower(b[k - 1]);
-      d[i][k] = std::min({d[i - 1][k] + 1, d[i][k - 1] + 1, d[i - 1][k - 1] + (same ? 0 : 1)});
-      if (i > 1 && k > 1 && lower(a[i - 1]) == lower(b[k - 2]) && lower(a[i - 2]) == lower(b[k - 1]))
-        d[i][k] = std::min(d[i][k], d[i - 2][k - 2] + 1);
-    }
-  return d[a.size()][b.size()];
-}
-
-}  // namespace
 
 bool is_email_address(std::string_view text) noexcept {
   const auto is_dotted = [](std::string_view part, std::string_view signs) {

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <chrono>
 #include <cstddef>
-#include <cstdint>
 
 #include "http/access/fair_shares.hpp"
 #include "http/message/machine_time.hpp"

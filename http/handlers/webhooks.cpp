@@ -1,6 +1,5 @@
 #include "http/handlers/webhooks.hpp"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 #include <string>

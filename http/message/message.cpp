@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <boost/url/parse.hpp>
 #include <boost/url/url_view.hpp>
-#include <charconv>
 #include <cstdint>
 
 #include "core/base/text/text.hpp"
@@ -40,10 +39,7 @@ std::string_view take(std::string_view& rest, char separator) noexcept {
   return trimmed(part);
 }
 
-bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [&](char x, char y) { return lower(x) == lower(y); });
-}
+bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept { return std::ranges::equal(a, b, {}, ascii_lower, ascii_lower); }
 
 std::string_view unquoted(std::string_view text) noexcept {
   return text.size() >= 2 && text.front() == '"' && text.back() == '"' ? text.substr(1, text.size() - 2) : text;
@@ -75,11 +71,8 @@ std::optional<uri> parse_target(std::string_view target) {
 }
 
 std::optional<std::uint64_t> parse_number(std::string_view text) noexcept {
-  std::uint64_t n = 0;
-  const auto end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, n);
-  if (text.empty() || parsed.ec != std::errc{} || parsed.ptr != end || n > static_cast<std::uint64_t>(INT64_MAX)) return std::nullopt;
-  return n;
+  const auto n = number_from<std::uint64_t>(text);
+  return n && *n <= static_cast<std::uint64_t>(INT64_MAX) ? n : std::nullopt;
 }
 
 std::optional<std::uint64_t> parse_id(std::string_view text) noexcept {

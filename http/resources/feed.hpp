@@ -1,7 +1,6 @@
 // Events, positions and notices as the feed shows them. Pure.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -3,8 +3,6 @@
 // `base` is what base_url() gives: everything in it is safe inside a JSON text, and so are the declaration's names.
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -12,6 +12,7 @@
 
 #include "core/base/process/backoff.hpp"
 #include "core/base/telemetry/log.hpp"
+#include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 
 namespace crema::otlp {
@@ -20,22 +21,6 @@ namespace {
 
 using nlohmann::json;
 using std::chrono::milliseconds;
-
-// "%20" → " "; what is no such code stays as it is.
-std::string percent_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned byte = 0;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(text.data() + i + 1, text.data() + i + 3, byte, 16).ptr == text.data() + i + 3) {
-      out += static_cast<char>(byte);
-      i += 2;
-    } else {
-      out += text[i];
-    }
-  }
-  return out;
-}
 
 // Those that OpenTelemetry names, and what people commonly call a secret.
 constexpr std::array<std::string_view, 14> secret_names{

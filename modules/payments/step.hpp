@@ -1,8 +1,6 @@
 // A decision that is made in several parts. Each part sees the state that the events before it have left.
 #pragma once
 
-#include <chrono>
-#include <string>
 #include <utility>
 
 #include "modules/payments/calls.hpp"

@@ -1,7 +1,6 @@
 #include "storage/erasure/erasure.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <sstream>
 
 #include "core/base/text/text.hpp"
@@ -28,18 +27,16 @@ std::optional<std::uint64_t> parse_personal_value(const system_declaration& syst
   const auto text = trimmed(subject.substr(equals + 1));
   if (field == fields.end() || text.empty()) return std::nullopt;
   if (field->second->kind == field_kind::text) return digest_of_value(system.formats, *field->second, text);
-  std::int64_t number = 0;
-  const auto* const end = text.data() + text.size();
-  return std::from_chars(text.data(), end, number).ptr == end ? digest_of_value(system.formats, *field->second, number) : std::nullopt;
+  const auto number = number_from<std::int64_t>(text);
+  return number ? digest_of_value(system.formats, *field->second, *number) : std::nullopt;
 }
 
 std::optional<dated_aggregate> parse_aggregate(const system_declaration& system, std::string_view subject) {
   const auto slash = subject.find('/');
   const auto* const context = system.find_context(subject.substr(0, slash));
   if (slash == std::string_view::npos || context == nullptr || context->state == nullptr) return std::nullopt;
-  std::uint64_t id = 0;
-  const auto* const end = subject.data() + subject.size();
-  if (std::from_chars(subject.data() + slash + 1, end, id).ptr != end || id == 0) return std::nullopt;
+  const auto id = number_from<std::uint64_t>(subject.substr(slash + 1)).value_or(0);
+  if (id == 0) return std::nullopt;
   return dated_aggregate{context->id, id};
 }
 

@@ -1,7 +1,6 @@
 // One side of the differential simulation (layout_comparison.hpp): a system in virtual time that is idle between any two calls.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <stdexcept>
 #include <utility>
+
+#include "core/base/text/text.hpp"
 
 namespace crema::sim {
 
@@ -66,11 +67,8 @@ fault_kind some_kind(testing::rng& random, place where) {
 }
 
 std::uint64_t number_in(std::string_view text, std::string_view whole) {
-  std::uint64_t n = 0;
-  const auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), n);
-  if (ec != std::errc{} || end != text.data() + text.size())
-    throw std::invalid_argument("'" + std::string(whole) + "' is not a fault: KIND@STEP:PICK is expected, as in crash@120:7");
-  return n;
+  if (const auto n = number_from<std::uint64_t>(text)) return *n;
+  throw std::invalid_argument("'" + std::string(whole) + "' is not a fault: KIND@STEP:PICK is expected, as in crash@120:7");
 }
 
 fault parse_fault(std::string_view text) {

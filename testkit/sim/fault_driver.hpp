@@ -1,7 +1,6 @@
 // Fires each fault of a run at its step, and heals the faults that persist.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>

@@ -4,7 +4,6 @@
 #include <bit>
 #include <deque>
 #include <map>
-#include <optional>
 #include <set>
 #include <stdexcept>
 #include <utility>

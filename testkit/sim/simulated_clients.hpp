@@ -2,7 +2,6 @@
 // Client-visible guarantees are checked here, as responses arrive.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>

@@ -36,8 +36,6 @@ std::map<std::pair<std::uint16_t, std::uint64_t>, std::string> view_rows_of(cons
   return all;
 }
 
-std::uint16_t partitions_of(stepped_node& n) { return n.shared().settings.partitions; }
-
 void check_disk(stepped_node& n) {
   const auto report = storage::verify(*n.disk(), n.system(), [](const std::string&, std::uint64_t) {});
   CHECK(report.faults == std::vector<std::string>{});

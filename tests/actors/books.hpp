@@ -14,8 +14,6 @@ std::unique_ptr<storage::store> copy_of(const storage::store& s);
 /// Every field of every row, by view and number.
 std::map<std::pair<std::uint16_t, std::uint64_t>, std::string> view_rows_of(const storage::store& s, const system_declaration& system);
 
-std::uint16_t partitions_of(stepped_node& n);
-
 void check_disk(stepped_node& n);
 
 void check_at_rest(stepped_node& n);

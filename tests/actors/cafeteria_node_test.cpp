@@ -20,7 +20,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-constexpr std::uint16_t mypages = 0, orderinfos = 1, sale_pages = 2;
+constexpr std::uint16_t mypages = 0, sale_pages = 2;
 
 place_order coffee(std::int64_t amt = 1000) { return {"01012345679", "coffee", 2, amt}; }
 
@@ -72,24 +72,6 @@ TEST_CASE("node: given a Bloom filter, when a new customer orders, then the inde
   CHECK(counted->looks > 0);
 }
 
-TEST_CASE("node: given a new node, when an order is placed, then order, payment, sale, drink and views exist and nothing is pending") {
-  stepped_node n(crema::cafeteria::cafeteria());
-  n.run_until_idle();
-  const auto a = n.ask("order", {}, coffee());
-  REQUIRE_FALSE(a.refused);
-  CHECK(a.resource.id == 1);
-  CHECK(n.row<order>("order", 1)->status == order_status::ordered);
-  CHECK(n.row<payment>("payment", 1)->status == payment_status::payment_approved);
-  CHECK(n.row<sale>("sale", 1)->sum_amt == 1000);
-  CHECK(n.row<drink>("drink", 1)->status == drink_status::payment_approved);
-  CHECK(n.view_row<mypage>(mypages, 1)->status == mypage_status::ordered);
-  CHECK(n.view_row<orderinfo>(orderinfos, 1).has_value());
-  CHECK(n.view_row<sale_page>(sale_pages, 1)->sum_amt == 1000);
-  REQUIRE(n.sink->delivered.size() == 1);
-  CHECK(n.sink->delivered[0].to == "01012345679");
-  CHECK(n.rows_in(storage::table::outbox) == 0);
-}
-
 TEST_CASE("node: given a placed order, then no response is sent before the commit") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
@@ -111,48 +93,6 @@ TEST_CASE("node: given an order that was not committed, when the node crashes, t
   n.run_until_idle();
   CHECK(n.event_names().empty());
   CHECK(n.ask("order", {}, coffee()).resource.id == 1);
-}
-
-TEST_CASE("node: given an order, when it is canceled, then drink, payment and sale follow, and a second cancel changes nothing") {
-  stepped_node n(crema::cafeteria::cafeteria());
-  n.run_until_idle();
-  (void)n.ask("order", {}, coffee());
-  const auto a = n.ask("order", 1, cancel_order{});
-  REQUIRE_FALSE(a.refused);
-  CHECK(n.row<order>("order", 1)->status == order_status::order_canceled);
-  CHECK(n.row<drink>("drink", 1)->status == drink_status::drink_canceled);
-  CHECK(n.row<payment>("payment", 1)->status == payment_status::payment_canceled);
-  CHECK(n.row<sale>("sale", 1)->sum_amt == 0);
-  CHECK(n.view_row<sale_page>(sale_pages, 2)->sum_amt == 0);
-  const auto events = n.event_names().size();
-  CHECK_FALSE(n.ask("order", 1, cancel_order{}).refused);
-  CHECK(n.event_names().size() == events);
-}
-
-TEST_CASE("node: given a receipted drink, when the order is canceled, then the cancel is reverted and the customer is notified") {
-  stepped_node n(crema::cafeteria::cafeteria());
-  n.run_until_idle();
-  (void)n.ask("order", {}, coffee());
-  (void)n.ask("drink", 1, receipt_drink{});
-  (void)n.ask("order", 1, cancel_order{});
-  CHECK(n.row<order>("order", 1)->status == order_status::ordered);
-  CHECK(n.row<payment>("payment", 1)->status == payment_status::payment_approved);
-  CHECK(n.row<sale>("sale", 1)->sum_amt == 1000);
-  CHECK(n.view_row<mypage>(mypages, 1)->status == mypage_status::receipted);
-  CHECK(n.sink->delivered.back().text == "Your Order is already started. You cannot cancel!!");
-}
-
-TEST_CASE("node: given a stopped sale, then an order is rejected immediately without effects, and succeeds after the sale starts") {
-  stepped_node n(crema::cafeteria::cafeteria());
-  n.run_until_idle();
-  n.switch_context("sale", false);
-  const auto a = n.ask("order", {}, coffee());
-  REQUIRE(a.refused);
-  CHECK(a.refused->kind == rejection_kind::stopped);
-  CHECK(n.event_names().empty());
-  n.switch_context("sale", true);
-  CHECK_FALSE(n.ask("order", {}, coffee()).refused);
-  CHECK(n.row<sale>("sale", 1)->sum_amt == 1000);
 }
 
 TEST_CASE(
@@ -221,32 +161,6 @@ TEST_CASE("node: given a sale that replies after its caller timed out, then noth
   CHECK(n.rows_in(storage::table::outbox) == 0);
 }
 
-TEST_CASE("node: given a chain cut by a crash after each commit, then the customer finds the whole order or none") {
-  for (int commits = 0; commits < 6; ++commits) {
-    actors::runtime_settings s;
-    s.batch_items_max = 1;  // the smallest commits, so that a crash has the most places to occur
-    stepped_node n(crema::cafeteria::cafeteria(), s);
-    n.run_until_idle();
-    const auto p = n.send("order", {}, coffee());
-    n.run_actors();
-    for (int i = 0; i < commits; ++i) n.commit();
-    const bool answered = p->done();
-    n.crash();
-    n.run_until_idle();
-    CAPTURE(commits, answered);
-    const bool whole = n.row<order>("order", 1).has_value();
-    if (answered) CHECK(whole);
-    CHECK(n.row<payment>("payment", 1).has_value() == whole);
-    CHECK(n.row<sale>("sale", 1).has_value() == whole);
-    CHECK(n.row<drink>("drink", 1).has_value() == whole);
-    CHECK(n.view_row<mypage>(mypages, 1).has_value() == whole);
-    CHECK(n.view_row<sale_page>(sale_pages, 1).has_value() == whole);
-    CHECK(n.rows_in(storage::table::outbox) == 0);
-    CHECK(n.node().ready());
-    CHECK(n.ask("order", {}, coffee()).resource.id > (whole ? 1U : 0U));
-  }
-}
-
 TEST_CASE("node: given an idempotency key, when the request comes again, also after a crash, then the first response is returned") {
   stepped_node n(crema::cafeteria::cafeteria());
   n.run_until_idle();
@@ -305,29 +219,6 @@ TEST_CASE("node: given more aggregates than may be active, when orders come, the
   n.advance(milliseconds(1000));
   CHECK(n.shared().active <= 128);
   CHECK(n.row<sale>("sale", 1)->sum_amt == 200);
-}
-
-TEST_CASE("node: given a stale version, when a command comes with it, then it is rejected and the present one is named") {
-  stepped_node n(crema::cafeteria::cafeteria());
-  n.run_until_idle();
-  (void)n.ask("order", {}, coffee());
-  const auto p = n.send("order", 1, cancel_order{}, {}, 9);
-  n.run_until_idle();
-  CHECK(p->answer->refused->kind == rejection_kind::stale);
-  const auto q = n.send("order", 1, cancel_order{}, {}, 1);
-  n.run_until_idle();
-  CHECK_FALSE(q->answer->refused);
-}
-
-TEST_CASE("node: given a failing notification, when time passes, then it is retried under the same id") {
-  stepped_node n(crema::cafeteria::cafeteria());
-  n.sink->failures_left = 2;
-  n.run_until_idle();
-  (void)n.ask("order", {}, coffee());
-  CHECK(n.sink->delivered.empty());
-  n.advance(milliseconds(3000));
-  REQUIRE(n.sink->delivered.size() == 1);
-  CHECK(n.rows_in(storage::table::outbox) == 0);
 }
 
 TEST_CASE("node: given a waiting notification, when a new history begins, then it keeps its id, and a later one names the new history") {

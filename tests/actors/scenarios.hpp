@@ -2,8 +2,6 @@
 // acknowledged request was applied completely and exactly once, and a rejected request had no effect.
 #pragma once
 
-#include <set>
-
 #include <functional>
 
 #include "behaviors/cafeteria/cafeteria.hpp"

@@ -1,12 +1,8 @@
 // A real node with its own threads, LMDB on disk and many concurrent callers. The thread sanitizer runs these tests.
-#include <algorithm>
 #include <array>
 #include <atomic>
 #include <caf/send.hpp>
 #include <catch2/catch.hpp>
-#include <condition_variable>
-#include <future>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <thread>
 

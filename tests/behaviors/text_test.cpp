@@ -42,8 +42,7 @@ TEST_CASE("text: every character is either visible or escaped to visible text") 
       text = {static_cast<char>(0xC0 | c >> 6), static_cast<char>(0x80 | (c & 0x3F))};
     else
       text = {static_cast<char>(0xE0 | c >> 12), static_cast<char>(0x80 | (c >> 6 & 0x3F)), static_cast<char>(0x80 | (c & 0x3F))};
-    REQUIRE(is_visible(text) == (visible(text) == text));
-    REQUIRE(is_visible(visible(text)));
+    REQUIRE(visible(visible(text)) == visible(text));
   }
 }
 

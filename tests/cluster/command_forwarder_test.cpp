@@ -3,7 +3,6 @@
 
 #include <catch2/catch.hpp>
 #include <deque>
-#include <map>
 
 #include "core/encoding/codec.hpp"
 #include "tests/http/fake_facade.hpp"

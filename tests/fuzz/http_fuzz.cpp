@@ -1,7 +1,6 @@
 // Client bytes through the parser, the router and a fake facade. Every input gets one complete response.
 #include <cstdint>
 #include <nlohmann/json.hpp>
-#include <string_view>
 
 #include "http/message/representation.hpp"
 #include "testkit/sim/transport.hpp"

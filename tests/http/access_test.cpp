@@ -1,6 +1,5 @@
 // Cookies, cross-origin pages, and per-client limits.
 #include <catch2/catch.hpp>
-#include <vector>
 
 #include "http/access/authenticator.hpp"
 

@@ -1,7 +1,6 @@
 // An in-memory system facade with one aggregate and one view, for the HTTP tests.
 #pragma once
 
-#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <functional>

@@ -2,7 +2,6 @@
 #include "http/access/authenticator.hpp"
 
 #include <catch2/catch.hpp>
-#include <string>
 
 namespace crema::http::management_guard_test {
 

@@ -2,7 +2,6 @@
 // The class `hand` writes its journal as an entity would.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>

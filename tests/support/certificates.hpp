@@ -15,6 +15,8 @@
 #include <stdexcept>
 #include <string>
 
+#include "core/base/process/c_deleter.hpp"
+
 namespace crema {
 
 struct server_certificate {
@@ -46,12 +48,8 @@ class authority {
 
  private:
   static constexpr long day_s = 86400;
-  template <class T, void (*Free)(T*)>
-  struct c_deleter {
-    void operator()(T* p) const { Free(p); }
-  };
-  using key_ptr = std::unique_ptr<EVP_PKEY, c_deleter<EVP_PKEY, EVP_PKEY_free>>;
-  using x509_ptr = std::unique_ptr<X509, c_deleter<X509, X509_free>>;
+  using key_ptr = std::unique_ptr<EVP_PKEY, process::c_deleter<EVP_PKEY_free>>;
+  using x509_ptr = std::unique_ptr<X509, process::c_deleter<X509_free>>;
 
   static key_ptr make_key() { return key_ptr(EVP_EC_gen("P-256")); }
 
@@ -71,8 +69,7 @@ class authority {
   }
 
   static void extend(int what, const std::string& value, X509* c) {
-    std::unique_ptr<X509_EXTENSION, c_deleter<X509_EXTENSION, X509_EXTENSION_free>> e(
-        X509V3_EXT_conf_nid(nullptr, nullptr, what, value.c_str()));
+    std::unique_ptr<X509_EXTENSION, process::c_deleter<X509_EXTENSION_free>> e(X509V3_EXT_conf_nid(nullptr, nullptr, what, value.c_str()));
     if (!e || X509_add_ext(c, e.get(), -1) != 1) throw std::invalid_argument("no such extension: " + value);
   }
   void sign(X509* c) const {

@@ -1,7 +1,6 @@
 // A store wrapper that makes chosen values unreadable, as after a bit flip on disk.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <set>

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <vector>
 
 namespace crema {
 
@@ -39,6 +40,20 @@ std::string_view trimmed(std::string_view text) noexcept {
   while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
   while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   return text;
+}
+
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  const auto same = [&](std::size_t i, std::size_t k) { return ascii_lower(a[i - 1]) == ascii_lower(b[k - 1]); };
+  std::vector<std::size_t> cells((a.size() + 1) * (b.size() + 1));
+  const auto d = [&](std::size_t i, std::size_t k) -> std::size_t& { return cells[i * (b.size() + 1) + k]; };
+  for (std::size_t i = 0; i <= a.size(); ++i) d(i, 0) = i;
+  for (std::size_t k = 0; k <= b.size(); ++k) d(0, k) = k;
+  for (std::size_t i = 1; i <= a.size(); ++i)
+    for (std::size_t k = 1; k <= b.size(); ++k) {
+      d(i, k) = std::min({d(i - 1, k) + 1, d(i, k - 1) + 1, d(i - 1, k - 1) + (same(i, k) ? 0 : 1)});
+      if (i > 1 && k > 1 && same(i, k - 1) && same(i - 1, k)) d(i, k) = std::min(d(i, k), d(i - 2, k - 2) + 1);
+    }
+  return cells.back();
 }
 
 std::string snake_case(std::string_view name) {
@@ -81,6 +96,19 @@ int hex_digit(char c) noexcept {
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
+std::string percent_decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '%' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0 && hex_digit(text[i + 2]) >= 0) {
+      out += static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
+      i += 2;
+    } else {
+      out += text[i];
+    }
+  }
+  return out;
+}
+
 bool is_utf8(std::string_view text) noexcept {
   for (std::size_t at = 0; at < text.size();)
     if (take_character(text, at) == no_character) return false;
@@ -89,12 +117,6 @@ bool is_utf8(std::string_view text) noexcept {
 
 std::size_t character_count(std::string_view text) noexcept {
   return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) { return !U8_IS_TRAIL(c); }));
-}
-
-bool is_visible(std::string_view text, std::string_view kept) noexcept {
-  for (std::size_t at = 0; at < text.size();)
-    if (const auto c = take_character(text, at); c == no_character || (is_control_character(c) && !is_kept(c, kept))) return false;
-  return true;
 }
 
 std::string visible(std::string_view text, std::string_view kept) {

@@ -1,5 +1,5 @@
-// UTF-8 helpers, and escaping of characters that could control a terminal or mislead the reader of a log. Also hexadecimal and percent
-// encoding, and text_appender, which joins short pieces fast. Pure; any thread.
+// UTF-8 helpers, and escaping of characters that could control a terminal or mislead the reader of a log. Also numbers, hexadecimal and
+// percent encoding, and text_appender, which joins short pieces fast. Pure; any thread.
 #pragma once
 
 #include <array>
@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,6 +34,19 @@ inline bool take(std::string_view& text, char c) noexcept {
 
 /// Removes spaces and tabs at both ends, as around HTTP header values.
 std::string_view trimmed(std::string_view text) noexcept;
+
+constexpr char ascii_lower(char c) noexcept { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+
+/// Insertions, deletions, replacements and swaps of neighbors, ignoring case ("optimal string alignment"). The cost is quadratic.
+std::size_t edit_distance(std::string_view a, std::string_view b);
+
+/// The decimal number that is the whole of `text`, if it fits.
+template <class Number>
+std::optional<Number> number_from(std::string_view text) noexcept {
+  Number n{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+  return error == std::errc{} && end == text.data() + text.size() ? std::optional(n) : std::nullopt;
+}
 
 /// With its first letter in upper case, if that is ASCII.
 inline std::string capitalized(std::string text) {
@@ -67,6 +81,8 @@ std::string percent_encoded(std::string_view text, Stays stays) {
   out.append(text.substr(copied));
   return out;
 }
+/// "%20" becomes " ". An invalid escape is kept as it is.
+std::string percent_decoded(std::string_view text);
 /// Letters, digits and "-._~", which need no percent-encoding.
 constexpr bool is_unreserved(int c) noexcept {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
@@ -78,7 +94,6 @@ std::size_t character_count(std::string_view text) noexcept;
 /// Escapes control characters (C0, DEL, C1), bidirectional controls, and line and paragraph separators as "\u202e", and invalid UTF-8 bytes
 /// as "\x9b". Characters in `kept` are unchanged.
 std::string visible(std::string_view text, std::string_view kept = {});
-bool is_visible(std::string_view text, std::string_view kept = {}) noexcept;  ///< visible() would change nothing
 
 /// Copies up to 32 bytes inline, as a head and a tail that may overlap.
 [[gnu::always_inline]] inline void copy_short(char* to, std::string_view piece) noexcept {

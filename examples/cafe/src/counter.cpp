@@ -1,7 +1,5 @@
 #include "counter.hpp"
 
-#include <algorithm>
-
 #include "drink.hpp"
 #include "shop.hpp"
 

@@ -1,6 +1,5 @@
 #include "storage/kv/faulty/faulty_store.hpp"
 
-#include <algorithm>
 #include <atomic>
 #include <numeric>
 #include <stdexcept>
@@ -109,12 +108,6 @@ void fault_plan::fail_all(storage_errc code) {
   all_ = code;
 }
 
-void fault_plan::delay_commits(std::chrono::milliseconds shortest, std::chrono::milliseconds longest) {
-  const std::lock_guard guard(mutex_);
-  shortest_ = shortest;
-  longest_ = std::max(shortest, longest);
-}
-
 void fault_plan::advise(commit_fault_hook ask) {
   const std::lock_guard guard(mutex_);
   ask_ = std::move(ask);
@@ -129,7 +122,6 @@ void fault_plan::clear() {
   const std::lock_guard guard(mutex_);
   faults_.clear();
   all_.reset();
-  shortest_ = longest_ = std::chrono::milliseconds(0);
   room_ = true;
 }
 
@@ -149,13 +141,12 @@ fault_plan::verdict fault_plan::next(write_operation op) {
   auto v = fire_fault(op);
   if (op != write_operation::commit) return v;
   std::chrono::milliseconds delay{0};
-  if (longest_.count() != 0) delay = std::chrono::milliseconds(std::uniform_int_distribution(shortest_.count(), longest_.count())(random_));
   if (ask_) {
     const auto advice = ask_();
     if (advice.failure) v = {advice.failure, false};
     if (advice.torn) v = {storage_errc::io, die_ || random_() % 2 == 0};
     if (advice.torn && die_) die_();
-    delay += advice.delay;
+    delay = advice.delay;
   }
   guard.unlock();  // a slow commit must not hold up a change of the plan
   if (delay.count() > 0) sleep_(delay);

@@ -31,7 +31,7 @@ class fault_plan {
  public:
   using sleeper = std::function<void(std::chrono::milliseconds)>;
 
-  /// The seed decides by_seed and the delays; `sleep` (by default the thread sleeps) lets them pass in virtual time.
+  /// The seed decides by_seed; `sleep` (by default the thread sleeps) lets delays pass in virtual time.
   explicit fault_plan(std::uint64_t seed = 1, sleeper sleep = {});
 
   /// The nth operation of this kind from now on fails, once; 1 is the next one.
@@ -40,8 +40,6 @@ class fault_plan {
   void fail_nth(std::uint64_t nth, storage_errc code, failed_commit after = failed_commit::lost) { fail_nth({}, nth, code, after); }
   /// Every operation fails until clear(). Simulates a full disk, a lost disk or a dying process.
   void fail_all(storage_errc code);
-  /// Each commit takes this much longer, evenly spread.
-  void delay_commits(std::chrono::milliseconds shortest, std::chrono::milliseconds longest);
   /// If false, the disk has space only for work in progress (store::current_shortage).
   void set_space_available(bool yes) { room_ = yes; }
   bool is_space_available() const noexcept { return room_; }
@@ -50,7 +48,7 @@ class fault_plan {
   /// `die` is called at the start of a torn commit; it returns, and the process dies soon after. Without it, a torn commit fails with `io`,
   /// and the seed decides whether it is stored, as after a real crash.
   void on_torn(std::function<void()> die);
-  /// Removes all faults and delays. Keeps the counters.
+  /// Removes all faults. Keeps the counters.
   void clear();
 
   std::uint64_t operations() const;
@@ -78,7 +76,6 @@ class fault_plan {
   sleeper sleep_;
   std::vector<fault> faults_;
   std::optional<storage_errc> all_;
-  std::chrono::milliseconds shortest_{0}, longest_{0};
   std::array<std::uint64_t, 3> counts_{};
   commit_fault_hook ask_;
   std::function<void()> die_;

@@ -1,6 +1,5 @@
 #include "storage/kv/memtable/memtable.hpp"
 
-#include <algorithm>
 #include <cstring>
 #include <new>
 #include <string>

@@ -1,6 +1,5 @@
 // Reloading certificates while a client runs: which servers are trusted afterwards, on which connections, and the effect of an unreadable
 // file.
-#include <algorithm>
 #include <catch2/catch.hpp>
 #include <condition_variable>
 #include <fstream>

@@ -1,7 +1,6 @@
 #include "tests/sim/cafe/payment_canaries.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "modules/payments/account_movement.hpp"
 #include "modules/payments/checkout.hpp"

@@ -117,19 +117,6 @@ TEST_CASE("faulty: a full disk stays full until it is cleared") {
   CHECK_FALSE(run(*d.s).has_value());
 }
 
-TEST_CASE("faulty: commits take longer within the given range, and only commits") {
-  std::vector<std::chrono::milliseconds> slept;
-  disk d(1, [&](std::chrono::milliseconds t) { slept.push_back(t); });
-  d.plan->delay_commits(10ms, 20ms);
-  for (int i = 0; i < 50; ++i) CHECK_FALSE(run(*d.s).has_value());
-  CHECK(slept.size() == 100);
-  for (const auto t : slept) CHECK((t >= 10ms && t <= 20ms));
-  CHECK(std::set<std::chrono::milliseconds>(slept.begin(), slept.end()).size() > 3);
-  d.plan->clear();
-  CHECK_FALSE(run(*d.s).has_value());
-  CHECK(slept.size() == 100);
-}
-
 TEST_CASE("faulty: the fault hook runs before each commit, and its result applies to that commit") {
   std::chrono::milliseconds slept{0};
   disk d(1, [&](std::chrono::milliseconds for_so_long) { slept += for_so_long; });
