@@ -18,6 +18,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 # Libraries, by the prefix of the path between < and >.
 LIBRARIES = {
     "caf/": "CAF",
+    "cxxabi.h": "the C++ ABI",
     "lmdb.h": "LMDB",
     "boost/unordered/": "hash tables",
     "boost/": "Boost",
@@ -89,7 +90,8 @@ RULES = {
     "core/base/tls": Rule(["core/base/process", "core/base/telemetry", "core/base/tls"], ["Boost", "OpenSSL"], public=False),
     "core/base/telemetry": Rule(["core/base/text", "core/base/telemetry"], public=False,
                            only={"spdlog": lambda path: path == "core/base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
-    "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"OpenSSL": lambda path: path == "core/messages/signature.cpp", "xxHash": lambda path: path == "core/messages/idempotency.cpp", "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
+    "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"the C++ ABI": lambda path: path == "core/values/cpp_name.hpp", "OpenSSL": lambda path: path == "core/messages/signature.cpp",
+                 "xxHash": lambda path: path == "core/messages/idempotency.cpp", "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
     "storage": Rule([*CORE, "core/base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
     "storage/kv": Rule(["core/base/text", "core/base/process", "core/encoding/wire.hpp", "storage/settings.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
                        public=False, only={"LMDB": lambda path: path.startswith("storage/kv/lmdb/")}),

@@ -21,6 +21,7 @@
 #include "core/base/process/watchdog.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
+#include "core/declaration/used_types.hpp"
 
 namespace crema {
 
@@ -155,7 +156,7 @@ cli::actions actions_of(const program& p, const commands::system_catalog& catalo
           [&catalog](const cli::launch_options& o) { return launch::run(catalog.find(o.system), o); }};
 }
 
-int run_program(int argc, const char* const* argv, const program& p, const config::sources& presets) {
+int run_program(int argc, const char* const* argv, const program& p, const config::sources& presets, bool has_all_systems) {
   const auto callers_umask = umask(S_IRWXG | S_IRWXO);  // data, logs, backups and notifications are customers' data: their owner's alone
   process::open_standard_streams();
   process::report_crashes();
@@ -164,6 +165,7 @@ int run_program(int argc, const char* const* argv, const program& p, const confi
     if (p.name.empty()) throw std::invalid_argument("program.name is empty; give crema::serve the name of the executable");
     set_program_name(p.name);
     const commands::system_catalog catalog(p.systems, detail::linked_modules());
+    if (has_all_systems) check_used_types(catalog.select({}));
     auto does = actions_of(p, catalog, callers_umask);
     does.presets = presets;
     return cli::run(argc, argv, does, std::cout, std::cerr);
@@ -175,7 +177,7 @@ int run_program(int argc, const char* const* argv, const program& p, const confi
 
 }  // namespace
 
-int serve(int argc, const char* const* argv, const program& p) { return run_program(argc, argv, p, {}); }
+int serve(int argc, const char* const* argv, const program& p) { return run_program(argc, argv, p, {}, true); }
 
 std::optional<int> run_command(int argc, const char* const* argv, const std::string& name, declare_system declare, node_config& given) {
   set_program_name(name);
@@ -186,7 +188,7 @@ std::optional<int> run_command(int argc, const char* const* argv, const std::str
   does.presets.file = given.settings_file;
   for (const auto& [setting, text] : given.settings) does.presets.flags.push_back({setting, text, "node_config"});
   if (!cli::is_command(argv[1], does)) return std::nullopt;
-  if (std::string_view(argv[1]) != "serve") return run_program(argc, argv, p, does.presets);
+  if (std::string_view(argv[1]) != "serve") return run_program(argc, argv, p, does.presets, false);
 
   bool serves = false;
   does.serve = [&](const cli::serve_options& o) {

@@ -13,6 +13,10 @@ detail::builder_base::builder_base(system_declaration& system, std::size_t at, s
 
 void detail::builder_base::report(std::string_view predicate) const { system_->log.report((subject_ + " ").append(predicate)); }
 
+void detail::builder_base::report(std::string_view before, const record_type& type, std::string_view after) const {
+  report(std::string(before).append(" '").append(type.name).append("' ").append(after));
+}
+
 std::optional<std::uint16_t> detail::context_index(system_declaration& system, std::string_view name) {
   if (const auto* const found = system.find_context(name); found != nullptr && !found->is_removed) return found->index;
   system.log.report("there is no context called '" + std::string(name) + "'; declare it before what refers to it");
@@ -23,24 +27,28 @@ std::size_t detail::position_at(const record_type& row, std::size_t offset) {
   return static_cast<std::size_t>(std::ranges::find(row.fields, offset, &field_spec::offset) - row.fields.begin());
 }
 
-finder_declaration detail::with_nested_path(finder_declaration finder, const record_type& row,
-                                            const std::vector<std::vector<std::size_t>>& offsets) {
-  for (std::size_t i = 0; i < offsets.size() && finder.fields[i] < row.fields.size(); ++i) {  // check() reports a missing field
-    const auto* f = &row.fields[finder.fields[i]];
-    auto& positions = finder.inner.emplace_back();
-    for (const auto offset : offsets[i]) {
+void detail::add_finder(resource_declaration& r, std::string_view name, bool plain_array, positions fields,
+                        std::initializer_list<std::span<const std::size_t>> offsets) {
+  auto& finder = r.finders.emplace_back(finder_declaration{std::string(name), fields, false, plain_array});
+  for (std::size_t i = 0; i < offsets.size() && finder.fields[i] < r.row->fields.size(); ++i) {  // check() reports a missing field
+    const auto* f = &r.row->fields[finder.fields[i]];
+    auto& path = finder.inner.emplace_back();
+    for (const auto offset : offsets.begin()[i]) {
       const auto& parts = item_of(*f).parts;
       const auto part = std::ranges::find(parts, offset, &field_spec::offset);
-      positions.push_back(static_cast<std::size_t>(part - parts.begin()));
+      path.push_back(static_cast<std::size_t>(part - parts.begin()));
       if (part == parts.end()) break;
       f = &*part;
     }
   }
-  return finder;
+}
+
+void detail::add_finder_up_to(resource_declaration& r, std::string_view name, std::size_t field) {
+  r.finders.push_back({std::string(name), {field}, true, false});
 }
 
 // With a leading equality field, keys start with its value, like a finder's. A customer's entries in all indexes then share a page.
-finder_declaration detail::index_on(const resource_declaration& r, std::vector<std::size_t> fields) {
+void detail::add_index(resource_declaration& r, positions fields) {
   std::string names;
   bool ends_with_literal = false;
   for (const auto at : fields) {
@@ -49,27 +57,102 @@ finder_declaration detail::index_on(const resource_declaration& r, std::vector<s
     ends_with_literal = r.row->fields[at].kind == field_kind::literal;
   }
   const bool up_to = fields.size() == 1 || ends_with_literal;
-  return {.name = "index(" + names + ")", .fields = std::move(fields), .up_to = up_to, .is_index = true};
+  r.finders.push_back({.name = "index(" + names + ")", .fields = fields, .up_to = up_to, .is_index = true});
 }
 
-finder_declaration detail::sum_of(const resource_declaration& r, std::string name, std::string_view finder,
-                                  std::vector<std::size_t> group_by, builder_log& log) {
+void detail::add_sum(resource_declaration& r, std::string_view name, std::string_view finder, positions group_by, builder_log& log) {
   const auto at = std::ranges::find_if(r.finders, [&](const auto& f) { return f.name == finder && !f.sum_of && !f.up_to; });
-  if (at == r.finders.end() && !finder.empty())
-    log.report("'" + name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
-  if (at == r.finders.end()) return {std::move(name), {}, false, true, {}, r.finders.size(), std::move(group_by)};
-  return {std::move(name), at->fields, false, true, at->among, static_cast<std::size_t>(at - r.finders.begin()), std::move(group_by)};
+  finder_declaration sum{std::string(name), {}, false, true, {}, static_cast<std::size_t>(at - r.finders.begin()), group_by};
+  if (at != r.finders.end()) {
+    sum.fields = at->fields;
+    sum.among = at->among;
+  } else if (!finder.empty()) {
+    log.report("'" + sum.name + "' adds up '" + std::string(finder) + "'; declare such a finder before it");
+  }
+  r.finders.push_back(std::move(sum));
 }
 
-finder_declaration detail::among(const record_type& row, std::string name, std::size_t field,
-                                 std::initializer_list<std::string_view> literals, builder_log& log) {
-  if (literals.size() == 0) log.report("finder '" + name + "' is among no values; list them, or use finder()");
-  finder_declaration finder{std::move(name), {field}};
-  if (field >= row.fields.size()) return finder;  // check() reports a missing field, and an unknown literal
-  const auto& all = row.fields[field].literals;
+void detail::add_finder_among(resource_declaration& r, std::string_view name, std::size_t field,
+                              std::initializer_list<std::string_view> literals, std::optional<std::size_t> up_to, builder_log& log) {
+  auto& finder = r.finders.emplace_back(finder_declaration{std::string(name), {field}, up_to.has_value()});
+  if (up_to) finder.fields.push_back(*up_to);
+  if (literals.size() == 0) log.report("finder '" + finder.name + "' is among no values; list them, or use finder()");
+  if (field >= r.row->fields.size()) return;  // check() reports a missing field, and an unknown literal
+  const auto& all = r.row->fields[field].literals;
   for (const auto literal : literals) finder.among.push_back(std::ranges::find(all, literal) - all.begin());
-  return finder;
 }
+
+void detail::add_grant(resource_declaration& r, std::string_view role, std::optional<std::size_t> own,
+                       std::vector<std::string>&& operations) {
+  r.grants.push_back({std::string(role), own, std::move(operations)});
+}
+
+void detail::add_verb(resource_declaration& r, verb on, std::string_view status_or_action, const record_type& command) {
+  auto& v = r.verbs.emplace_back(verb_declaration{on, {}, &command});
+  (on == verb::action ? v.action : v.status) = status_or_action;
+}
+
+void detail::add_projection(view_declaration& v, const record_type& event, decltype(projection_declaration::apply)&& apply) {
+  v.projections.push_back({&event, std::move(apply)});
+}
+
+namespace detail {
+
+reaction_base::reaction_base(system_declaration& system, const record_type& event) : system_(&system), event_(&event) {}
+reaction_base::reaction_base(const reaction_base&) = default;
+reaction_base& reaction_base::operator=(const reaction_base&) = default;
+reaction_base::~reaction_base() = default;
+
+template <class Made>
+std::function<Made(const void*, const event_meta&)> reaction_base::with_condition(
+    std::function<Made(const void*, const event_meta&)> make) const {
+  if (!applies_) return make;
+  system_->log.withdraw(unused_condition_);
+  return [make = std::move(make), applies = applies_](const void* e, const event_meta& m) { return applies(e) ? make(e, m) : Made(); };
+}
+
+std::size_t reaction_base::add_policy(const record_type& command, decltype(policy_declaration::make)&& make) const {
+  system_->policies.push_back({event_, &command, 0, with_condition(std::move(make)), {}});  // build() finds the receiver
+  return system_->policies.size() - 1;
+}
+
+void reaction_base::add_sweep(const record_type& command, decltype(sweep_declaration::make)&& make, std::string_view finder,
+                              decltype(sweep_declaration::arguments)&& arguments) const {
+  system_->sweeps.push_back({event_, &command, with_condition(std::move(make)), std::string(finder), std::move(arguments)});
+}
+
+void reaction_base::add_notification(std::string_view context, decltype(notification_declaration::make)&& make) const {
+  system_->notifications.push_back({event_, context_index(*system_, context).value_or(0), with_condition(std::move(make))});
+}
+
+void reaction_base::set_receiver(std::size_t policy, decltype(policy_declaration::to)&& to) const {
+  if (std::exchange(system_->policies.at(policy).to, std::move(to)))
+    system_->log.report("a policy of '" + std::string(event_->name) + "' has at twice; keep one");
+}
+
+void reaction_base::add_condition(std::function<bool(const void* event)>&& test) {
+  if (applies_) {
+    system_->log.withdraw(unused_condition_);
+    applies_ = [earlier = applies_, later = std::move(test)](const void* e) { return earlier(e) && later(e); };
+  } else {
+    applies_ = std::move(test);
+  }
+  unused_condition_ = system_->log.report("a condition on '" + std::string(event_->name) +
+                                          "' restricts nothing; continue its expression with tell or notify");
+}
+
+std::vector<policy_command> reaction_base::as_commands(value&& command) {
+  std::vector<policy_command> all;
+  if (command) all.push_back({std::move(command)});
+  return all;
+}
+
+}  // namespace detail
+
+system_builder::system_builder(std::string name) { system_.name = std::move(name); }
+system_builder::system_builder(const system_builder&) = default;
+system_builder::system_builder(system_builder&&) noexcept = default;
+system_builder::~system_builder() = default;
 
 context_declaration& system_builder::add_context(std::string name) {
   auto& c = system_.contexts.emplace_back();
@@ -78,6 +161,39 @@ context_declaration& system_builder::add_context(std::string name) {
   c.index = static_cast<std::uint16_t>(system_.contexts.size() - 1);
   return c;
 }
+
+context_declaration& system_builder::add_context(std::string_view name, std::string_view singular, std::string_view collection,
+                                                 const record_type& state) {
+  auto& c = add_context(std::string(name));
+  c.state = &state;
+  c.resource = resource_declaration{std::string(collection), std::string(singular), &state};
+  return c;
+}
+
+std::size_t system_builder::add_view(std::string_view context, std::string_view singular, std::string_view collection,
+                                     const record_type& row) {
+  const auto index = static_cast<std::uint16_t>(system_.views.size());
+  const resource_declaration shown{std::string(collection), std::string(singular), &row};
+  system_.views.push_back({shown.singular, index, detail::context_index(system_, context).value_or(0), shown, {}});
+  return index;
+}
+
+service_builder system_builder::external(std::string name, std::string url) {
+  auto& c = add_context(std::move(name));
+  c.service = service_declaration{std::move(url)};
+  return {system_, c.index};
+}
+
+book_builder<detail::unit_amount> system_builder::book(std::string_view name, std::string_view invariant_text) {
+  system_.books.push_back({std::string(name), std::string(invariant_text)});
+  return {system_, system_.books.size() - 1, {}};
+}
+
+void system_builder::staff_roles(const std::vector<std::string>& roles) {
+  system_.staff_roles.insert(system_.staff_roles.end(), roles.begin(), roles.end());
+}
+
+void system_builder::setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
 
 schedule_builder system_builder::add_schedule(schedule_declaration schedule, std::string cron, std::string time_zone) {
   if (schedule.has_calendar) {

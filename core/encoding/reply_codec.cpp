@@ -1,34 +1,17 @@
 #include "core/encoding/reply_codec.hpp"
 
 #include <algorithm>
-#include <vector>
 
-#include <crema/decider.hpp>
+#include "core/declaration/used_types.hpp"
 #include "core/encoding/codec.hpp"
 
 namespace crema {
 
 namespace {
 
-struct reply_type {
-  const record_type& (*type)();
-  std::string_view cpp_name;
-};
-
-// Does not change once main() has begun.
-std::vector<reply_type>& reply_types() {
-  static std::vector<reply_type> all;
-  return all;
-}
-
 enum class reply_kind : std::uint8_t { none = 0, declared = 1, registered = 2 };  // FROZEN
 
 }  // namespace
-
-bool detail::register_reply(const record_type& (*type)(), const char* cpp_name) {
-  reply_types().push_back({type, cpp_name});
-  return true;
-}
 
 void put_rejection(std::string& out, const rejection& why) {
   out.push_back(static_cast<char>(why.kind));
@@ -49,9 +32,8 @@ void put_reply(wire::writer& out, const value& answer, const type_catalog& types
   if (declared != types.by_stored_name.end() && declared->second == &answer.type()) {
     out.byte(static_cast<char>(reply_kind::declared));
   } else {
-    const auto own = std::ranges::find_if(reply_types(), [&](const reply_type& r) { return &r.type() == &answer.type(); });
     out.byte(static_cast<char>(reply_kind::registered));
-    out.bytes(own == reply_types().end() ? std::string_view() : own->cpp_name);
+    out.bytes(answer.type().info.type == nullptr ? "" : answer.type().info.type->name());
   }
   encode_value(answer, out);
 }
@@ -64,8 +46,9 @@ value read_reply(wire::reader& in, const type_catalog& types) {
   const auto cpp_name = in.bytes();
   const auto stored_name = wire::reader(in.rest()).bytes();
   type_catalog only;
-  for (const auto& r : reply_types())
-    if (r.type().stored_name == stored_name && (only.by_stored_name.empty() || r.cpp_name == cpp_name))
+  for (const auto& r : used_types())
+    if (r.use == detail::type_use::reply && r.type().stored_name == stored_name &&
+        (only.by_stored_name.empty() || r.cpp_type->name() == cpp_name))
       only.by_stored_name[r.type().stored_name] = &r.type();
   return decode_value(in, only, newer_data::skip_fields);
 }

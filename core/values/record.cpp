@@ -1,8 +1,11 @@
 #include <crema/record.hpp>
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <stdexcept>
 
+#include "core/values/cpp_name.hpp"
 #include "core/values/nested.hpp"
 
 namespace crema {
@@ -19,7 +22,50 @@ bool looks_the_same(const scalar& a, const scalar& b) {
   return true;
 }
 
+// Throws if the list leaves out a member of the struct, or of a base of which it has another member.
+field_list checked_fields(field_list (*list)(), const detail::struct_info& of) {
+  auto fields = list();
+  std::map<const std::type_info*, std::set<std::size_t>> offsets;
+  for (const auto& f : fields)
+    if (f.member_of != nullptr) offsets[f.member_of->type].insert(f.offset);
+  const auto require = [&](const detail::struct_info& s) {
+    if (const auto listed = offsets[s.type].size(); listed < s.members)
+      throw std::logic_error("fields() of '" + cpp_name(*s.type) + "' lists " + std::to_string(listed) + " of its " +
+                             std::to_string(s.members) + " members; add a field<…> for each of the others, or it is never stored");
+  };
+  require(of);
+  for (const auto& f : fields)
+    if (f.member_of != nullptr) require(*f.member_of);
+  return fields;
+}
+
+// Removes the removed_field() entries from the list, and returns their keys.
+std::vector<std::string_view> take_removed(field_list& fields) {
+  std::vector<std::string_view> keys;
+  for (const auto& f : fields)
+    if (f.is_removed) keys.push_back(f.name);
+  std::erase_if(fields, [](const field_spec& f) { return f.is_removed; });
+  return keys;
+}
+
+void summarize_parts(field_spec& spec) {
+  spec.has_list = spec.kind == field_kind::list || std::ranges::any_of(spec.parts, &field_spec::has_list);
+  spec.has_literal = std::ranges::any_of(spec.parts, &field_spec::has_literal);
+}
+
 }  // namespace
+
+field_spec::field_spec() = default;
+field_spec::field_spec(const field_spec&) = default;
+field_spec::field_spec(field_spec&&) noexcept = default;
+field_spec& field_spec::operator=(const field_spec&) = default;
+field_spec& field_spec::operator=(field_spec&&) noexcept = default;
+field_spec::~field_spec() = default;
+
+template field_spec detail::describe_with_default(std::string_view, const bool&);
+template field_spec detail::describe_with_default(std::string_view, const std::int64_t&);
+template field_spec detail::describe_with_default(std::string_view, const std::string&);
+template field_spec detail::describe_with_default(std::string_view, const timestamp&);
 
 std::strong_ordering operator<=>(const nested& a, const nested& b) {
   const auto shared = std::min(a.size(), b.size());
@@ -87,7 +133,19 @@ field_spec&& field_spec::sanitized_by(std::optional<std::string> (*f)(std::strin
   return with(part.keep, f).with(part.sanitize_rule, rule).with(part.sanitized_pattern, form);
 }
 
-field_list detail::fields_of_nested(field_list (*fields)(), std::string_view name) {
+field_spec&& field_spec::alias(std::string_view other) && {
+  aliases.push_back(other);
+  return std::move(*this);
+}
+
+void detail::describe_list(field_spec& spec, const vector_traits& traits, field_spec (*describe_item)(std::string_view)) {
+  spec.kind = field_kind::list;
+  spec.vector = &traits;
+  spec.parts.push_back(describe_item(spec.name));
+  summarize_parts(spec);
+}
+
+void detail::describe_record(field_spec& spec, field_list (*fields)(), const struct_info& of) {
   struct call {
     field_list (*fields)();
     const call* outer;
@@ -95,11 +153,14 @@ field_list detail::fields_of_nested(field_list (*fields)(), std::string_view nam
   thread_local const call* innermost = nullptr;
   for (const auto* c = innermost; c != nullptr; c = c->outer)
     if (c->fields == fields)
-      throw std::logic_error("field '" + std::string(name) + "' is a record that contains itself: refer to the other one by a number");
+      throw std::logic_error("field '" + std::string(spec.name) + "' is a record that contains itself: refer to the other one by a number");
   const call this_call{fields, innermost};
   const std::unique_ptr<const call, void (*)(const call*)> leave(innermost = &this_call, [](const call* c) { innermost = c->outer; });
-  return fields();  // NOLINT(clang-analyzer-core.StackAddressEscape): `leave` resets it
-}
+  spec.kind = field_kind::record;
+  spec.parts = checked_fields(fields, of);
+  spec.removed_parts = take_removed(spec.parts);
+  summarize_parts(spec);
+}  // NOLINT(clang-analyzer-core.StackAddressEscape): `leave` resets it
 
 void detail::copy_nested(const field_spec& f, void* member, const nested& from) {
   void* const to = f.renew(member);
@@ -175,14 +236,6 @@ field_spec removed_field(std::string_view stored_key) {
   return f;
 }
 
-std::vector<std::string_view> detail::take_removed(field_list& fields) {
-  std::vector<std::string_view> keys;
-  for (const auto& f : fields)
-    if (f.is_removed) keys.push_back(f.name);
-  std::erase_if(fields, [](const field_spec& f) { return f.is_removed; });
-  return keys;
-}
-
 void detail::describe_literals(field_spec& spec, std::span<const literal> declared) {
   spec.kind = field_kind::literal;
   spec.has_literal = true;
@@ -197,31 +250,32 @@ void detail::describe_literals(field_spec& spec, std::span<const literal> declar
   }
 }
 
-void detail::summarize_parts(field_spec& spec) {
-  spec.has_list = spec.kind == field_kind::list || std::ranges::any_of(spec.parts, &field_spec::has_list);
-  spec.has_literal = std::ranges::any_of(spec.parts, &field_spec::has_literal);
-}
-
-void detail::describe_default(field_spec& spec, const field_spec& of_member, void* member, std::shared_ptr<const void> owner,
-                              std::span<const literal> declared) {
+void detail::describe_default(field_spec& spec, void* member, void (*release)(void*), std::span<const literal> declared) {
+  struct described_member {
+    std::unique_ptr<void, void (*)(void*)> member;
+    field_spec field;  // a nested default refers to it
+  };
+  const std::shared_ptr<const described_member> owner(new described_member{{member, release}, spec});
   if (spec.kind == field_kind::record && !spec.nullable)
     for (const auto& part : spec.parts) {
       if (part.has_former_default) part.set(member, part.stored_default);
       spec.has_former_default = spec.has_former_default || part.has_former_default;
     }
-  spec.stored_default = of_member.get(member);
-  spec.default_owner = std::move(owner);
+  spec.stored_default = owner->field.get(member);
+  spec.default_owner = owner;
   const auto former = std::ranges::find_if(declared, &literal::is_former_default);
   if (former == declared.end() || spec.stored_default != scalar(std::int64_t{0})) return;
   spec.stored_default = std::int64_t{former - declared.begin()};
   spec.has_former_default = true;
 }
 
+record_type::record_type(const record_traits& traits) : record_type(traits, checked_fields(traits.list_fields, traits.info)) {}
+
 // Every field is set, as a struct may give the members of its bases other defaults than they have by themselves.
 record_type::record_type(const record_traits& traits, field_list declared)
     : record_traits(traits),
       fields(std::move(declared)),
-      removed_keys(detail::take_removed(fields)),
+      removed_keys(take_removed(fields)),
       is_flat(std::ranges::none_of(fields, &field_spec::has_parts)) {
   if (stored_name.empty()) stored_name = name;
   const auto object = make_request();
@@ -247,7 +301,7 @@ const field_spec* changed_since(const as_read& sent, const void* present) {
 field_list detail::fields_of(std::initializer_list<placed_part> parts) {
   field_list all;
   for (const auto& part : parts)
-    for (auto& f : part.fields()) all.emplace_back(std::move(f)).offset += part.offset;
+    for (auto& f : checked_fields(part.fields, *part.info)) all.emplace_back(std::move(f)).offset += part.offset;
   return all;
 }
 

@@ -4,10 +4,16 @@ project(tickets LANGUAGES CXX)
 
 find_package(Crema 0.1.0 REQUIRED)
 
+find_program(MOLD mold)  # a faster linker
+if(MOLD)
+  add_link_options(-fuse-ld=mold)
+endif()
+
 file(GLOB sources CONFIGURE_DEPENDS src/*.cpp)
 add_library(tickets_domain STATIC ${sources})
 target_include_directories(tickets_domain PUBLIC src)
 target_link_libraries(tickets_domain PUBLIC Crema::crema)
+target_precompile_headers(tickets_domain PRIVATE <crema/system_builder.hpp>)
 
 crema_add_program(tickets SOURCES main.cpp MODULES payments)
 target_link_libraries(tickets PRIVATE tickets_domain)

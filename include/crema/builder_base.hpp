@@ -19,6 +19,7 @@ class builder_base {
   bool has_call(std::string_view method) const { return system_->log.has_call(subject_, method); }
   /// `predicate` completes a sentence about the part.
   void report(std::string_view predicate) const;
+  void report(std::string_view before, const record_type& type, std::string_view after) const;
 
   system_declaration* system_;
   std::size_t at_;  ///< the part's position in its list, which may grow

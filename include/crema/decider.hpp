@@ -132,18 +132,24 @@ struct call_request {
 };
 
 namespace detail {
-/// No declaration lists the types of replies. Each is registered before main(), so that a reply from another shard can be read.
-bool register_reply(const record_type& (*type)(), const char* cpp_name);
-template <record Reply>
-inline const bool is_reply = register_reply(&type_of<Reply>, typeid(Reply).name());
+enum class type_use : std::uint8_t { event, ask, reply, call };
+
+/// Each type that a rule uses is registered before main(). serve() compares the events and asks with the declarations. No declaration lists
+/// the replies, so a reply from another shard is read with these types.
+bool register_use(type_use use, const record_type& (*type)(), const std::type_info& cpp_type);
+template <type_use Use, record T>
+inline const bool is_used_as = register_use(Use, &type_of<T>, typeid(T));
 
 /// A T composed of `from`; without a T, `from` itself.
-template <class T, class... From>
+template <type_use Use, class T, class... From>
 value value_of(From&&... from) {
-  if constexpr (std::is_void_v<T>)
+  if constexpr (std::is_void_v<T>) {
+    ((void)&is_used_as<Use, std::decay_t<From>>, ...);
     return value::of(std::forward<From>(from)...);
-  else
+  } else {
+    (void)&is_used_as<Use, T>;
     return value::of_result<T>([&] { return compose<T>(from...); });
+  }
 }
 }  // namespace detail
 
@@ -162,7 +168,7 @@ struct outcome {
 
   template <class Event = void, class... From>
   outcome also(From&&... from) && {
-    events.push_back(detail::value_of<Event>(std::forward<From>(from)...));
+    events.push_back(detail::value_of<detail::type_use::event, Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
   /// Sets a timer that sends the command to this aggregate. The decision need not record an event.
@@ -201,17 +207,13 @@ struct outcome {
   /// Like then_call(), for a Call that several services declare.
   template <class Call = void, class... From>
   outcome then_call_at(std::string service, From&&... from) && {
-    calls.push_back({detail::value_of<Call>(std::forward<From>(from)...), std::move(service)});
+    calls.push_back({detail::value_of<detail::type_use::call, Call>(std::forward<From>(from)...), std::move(service)});
     return std::move(*this);
   }
   /// Sets the reply to an ask. It must come last in the expression, so a decision has only one reply.
   template <class Reply = void, class... From>
   result<outcome> answering(From&&... from) && {
-    if constexpr (std::is_void_v<Reply>)
-      ((void)&detail::is_reply<std::decay_t<From>>, ...);
-    else
-      (void)&detail::is_reply<Reply>;
-    answer = detail::value_of<Reply>(std::forward<From>(from)...);
+    answer = detail::value_of<detail::type_use::reply, Reply>(std::forward<From>(from)...);
     return std::move(*this);
   }
 };
@@ -232,7 +234,7 @@ class ask_builder {
   /// Records the event although the chain fails. It has no effect in a decision that was itself asked.
   template <class Event = void, class... From>
   ask_builder recording_if_rejected(From&&... from) && {
-    so_far_.if_rejected.push_back(detail::value_of<Event>(std::forward<From>(from)...));
+    so_far_.if_rejected.push_back(detail::value_of<detail::type_use::event, Event>(std::forward<From>(from)...));
     return std::move(*this);
   }
   operator result<outcome>() && { return std::move(so_far_); }  // NOLINT(google-explicit-constructor): reads as a return value
@@ -251,7 +253,7 @@ class ask_builder {
 template <class Event = void, class... From>
 outcome record_event(From&&... from) {
   outcome o;
-  o.events.push_back(detail::value_of<Event>(std::forward<From>(from)...));
+  o.events.push_back(detail::value_of<detail::type_use::event, Event>(std::forward<From>(from)...));
   return o;
 }
 
@@ -272,7 +274,7 @@ outcome record_once(const State& s, const given& g, status<Enum> next, const Fie
 template <class Command = void, class... From>
 ask_builder<> ask(From&&... from) {
   outcome o;
-  o.asks.push_back({detail::value_of<Command>(std::forward<From>(from)...), {}});
+  o.asks.push_back({detail::value_of<detail::type_use::ask, Command>(std::forward<From>(from)...), {}});
   return ask_builder<>(std::move(o));
 }
 

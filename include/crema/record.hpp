@@ -12,6 +12,7 @@
 //
 // A member is an integer, decimal, bool, enum, std::string, timestamp or calendar_date; a record, which is any struct with fields(), such
 // as facts<…> or money; a std::vector of a member's type; or a std::optional of one of these. A record cannot contain itself.
+// fields() lists every member of its struct; otherwise, the record's first use throws std::logic_error, which fails the start.
 //
 //   struct line : facts<product_name, qty> {};
 //   struct lines {
@@ -49,6 +50,7 @@
 #include <crema/literal.hpp>
 #include <crema/object_ptr.hpp>
 #include <crema/stored_id.hpp>
+#include <crema/struct_info.hpp>
 #include <crema/text_format.hpp>
 #include <crema/time.hpp>
 
@@ -95,6 +97,14 @@ struct stored_literal {
 struct former_type;
 
 struct field_spec {
+  // Defined in the library, since they would be most of the code of each file that has a record.
+  field_spec();
+  field_spec(const field_spec&);
+  field_spec(field_spec&&) noexcept;
+  field_spec& operator=(const field_spec&);
+  field_spec& operator=(field_spec&&) noexcept;
+  ~field_spec();
+
   // The members that codecs read come first, so that they share a cache line.
   std::string_view name;
   std::size_t offset = 0;  ///< of the member in the object, in bytes
@@ -145,6 +155,7 @@ struct field_spec {
   bool has_declared_default = false;                ///< by formerly_defaulted_to() or upcast_from()
   bool is_removed = false;                          ///< made by removed_field(); record_type::fields and `parts` have none of these
   std::shared_ptr<const void> default_owner;        ///< owns the data that stored_default refers to
+  const detail::struct_info* member_of = nullptr;
   detail::builder_log log;
 
   /// "price", or "price#2" for the second type that the field has had.
@@ -186,10 +197,7 @@ struct field_spec {
   field_spec&& described_as(std::string_view text) && { return once("described_as").with(meaning, text); }
   /// Sanitizes input that must not be stored as sent. For example, a card number is masked before any other code sees it.
   field_spec&& sanitized_by(std::optional<std::string> (*f)(std::string_view), std::string_view rule, std::string_view form) &&;
-  field_spec&& alias(std::string_view other) && {
-    aliases.push_back(other);
-    return std::move(*this);
-  }
+  field_spec&& alias(std::string_view other) &&;
 
   // Schema changes of a field with stored data. If one is needed, the node refuses to start and prints it. Keep it permanently.
 
@@ -269,21 +277,17 @@ inline constexpr vector_traits traits_of_vector{
     [](const void* list, std::size_t i) -> const void* { return static_cast<const List*>(list)->data() + i; },
     [](void* list) -> void* { return &static_cast<List*>(list)->emplace_back(); }};
 
-/// Calls `fields`. Throws std::logic_error if the call is recursive.
-field_list fields_of_nested(field_list (*fields)(), std::string_view name);
 void copy_nested(const field_spec& f, void* member, const nested& from);
 
-/// Removes the removed_field() entries from the list, and returns their keys.
-std::vector<std::string_view> take_removed(field_list& fields);
 void describe_literals(field_spec& spec, std::span<const literal> declared);
-/// Sets has_list and has_literal of a record or a list.
-void summarize_parts(field_spec& spec);
-/// Sets the stored default from `member`, which has the member's default and belongs to `owner`.
-void describe_default(field_spec& spec, const field_spec& of_member, void* member, std::shared_ptr<const void> owner,
-                      std::span<const literal> declared);
+void describe_list(field_spec& spec, const vector_traits& traits, field_spec (*describe_item)(std::string_view));
+/// Throws std::logic_error if the record contains itself.
+void describe_record(field_spec& spec, field_list (*fields)(), const struct_info& of);
+/// Sets the stored default from `member`, which has the member's default. Takes its ownership.
+void describe_default(field_spec& spec, void* member, void (*release)(void*), std::span<const literal> declared);
 
 template <class T>
-field_spec describe(std::string_view name);
+[[gnu::cold]] field_spec describe(std::string_view name);
 
 template <class T>
 void describe_type(field_spec& spec) {
@@ -292,16 +296,10 @@ void describe_type(field_spec& spec) {
     describe_type<typename T::value_type>(spec);
   } else if constexpr (is_vector<T>) {
     static_assert(!std::is_same_v<T, std::vector<bool>>, "std::vector<bool> packs its items: use a list of an enum, or of records");
-    spec.kind = field_kind::list;
-    spec.vector = &traits_of_vector<T>;
-    spec.parts.push_back(describe<typename T::value_type>(spec.name));
-    summarize_parts(spec);
+    describe_list(spec, traits_of_vector<T>, &describe<typename T::value_type>);
   } else if constexpr (has_fields<T>) {
-    spec.kind = field_kind::record;
     spec.is_money = std::is_same_v<T, money>;
-    spec.parts = fields_of_nested(&T::fields, spec.name);
-    spec.removed_parts = take_removed(spec.parts);
-    summarize_parts(spec);
+    describe_record(spec, &T::fields, info_of<T>);
   } else if constexpr (std::is_same_v<T, bool>) {
     spec.kind = field_kind::boolean;
   } else if constexpr (std::is_enum_v<T>) {
@@ -381,7 +379,7 @@ void* renew_member(void* member) {
 }
 
 template <class T>
-field_spec describe(std::string_view name) {
+[[gnu::cold]] field_spec describe(std::string_view name) {
   field_spec spec;
   spec.name = spec.stored_name = name;
   spec.id = stored_id_of(name);
@@ -412,20 +410,25 @@ std::pair<scalar, std::shared_ptr<const void>> owned_scalar(T member) {
 
 /// A member with this default.
 template <class T>
-field_spec describe_with_default(std::string_view name, const T& initial) {
+[[gnu::cold]] field_spec describe_with_default(std::string_view name, const T& initial) {
   auto spec = describe<T>(name);
-  const std::shared_ptr<described<T>> owner(new described<T>{initial});
   std::span<const literal> declared;
   if constexpr (std::is_enum_v<T>) declared = literals_of<T>.declared;
-  describe_default(spec, owner->field, &owner->member, owner, declared);
+  describe_default(
+      spec, new T(initial), [](void* member) { delete static_cast<T*>(member); }, declared);
   return spec;
 }
+extern template field_spec describe_with_default(std::string_view, const bool&);
+extern template field_spec describe_with_default(std::string_view, const std::int64_t&);
+extern template field_spec describe_with_default(std::string_view, const std::string&);
+extern template field_spec describe_with_default(std::string_view, const timestamp&);
 
 template <class Object, class T>
-field_spec describe_member(std::string_view name, T Object::*member) {
+[[gnu::cold]] field_spec describe_member(std::string_view name, T Object::*member) {
   const Object probe{};
   auto spec = describe_with_default(name, probe.*member);
   spec.offset = offset_in(&probe, &(probe.*member));
+  spec.member_of = &info_of<Object>;
   return spec;
 }
 
@@ -455,7 +458,7 @@ field_spec&& field_spec::formerly_defaulted_to([[maybe_unused]] T former) && {
 
 /// Describes the member `Member`, named `name` in JSON. Limits are added by the chained calls of field_spec.
 template <auto Member>
-field_spec field(std::string_view name) {
+[[gnu::cold]] field_spec field(std::string_view name) {
   return detail::describe_member(name, Member);
 }
 
@@ -478,10 +481,11 @@ struct record_traits {
   void (*upcast)(std::uint16_t from_version, void* object) = nullptr;  ///< static void T::upcast(uint16_t, T&), optional
   std::string_view stored_name{};                                      ///< T::stored_as; record_type sets an empty one to the name
   bool is_removed = false;  ///< it stands for a type that the system no longer has: its stored fields are skipped
+  detail::struct_info info{};
 };
 
 struct record_type : record_traits {
-  explicit record_type(const record_traits& traits) : record_type(traits, traits.list_fields()) {}
+  [[gnu::cold]] explicit record_type(const record_traits& traits);
   record_type(const record_traits& traits, field_list declared);
 
   field_list fields;
@@ -503,6 +507,7 @@ const record_type& type_of() {
   static constexpr auto traits = [] {
     static_assert(alignof(T) <= alignof(std::max_align_t), "a record has no extended alignment");
     record_traits t{T::type_name, 1, &T::fields, sizeof(T)};
+    t.info = detail::info_of<T>;
     if constexpr (requires { T::version; }) t.version = T::version;
     if constexpr (requires { T::stored_as; }) t.stored_name = T::stored_as;
     t.construct = [](void* at, const void* p) { p != nullptr ? new (at) T(*static_cast<const T*>(p)) : new (at) T(); };
@@ -582,9 +587,10 @@ namespace detail {
 
 struct placed_part {
   field_list (*fields)();
+  const struct_info* info;
   std::size_t offset;
 };
-field_list fields_of(std::initializer_list<placed_part> parts);
+[[gnu::cold]] field_list fields_of(std::initializer_list<placed_part> parts);
 
 template <class Part, class From, class... More>
 const Part& last_with(const From& from, const More&... more) {
@@ -636,9 +642,12 @@ struct facts : Part... {
 
   static field_list fields() {
     [[maybe_unused]] const facts whole{};
-    return detail::fields_of({{&Part::fields, detail::offset_in(&whole, static_cast<const Part*>(&whole))}...});
+    return detail::fields_of({{&Part::fields, &detail::info_of<Part>, detail::offset_in(&whole, static_cast<const Part*>(&whole))}...});
   }
 };
+
+template <class... Part>
+inline constexpr detail::struct_info detail::info_of<facts<Part...>>{&typeid(facts<Part...>)};  // saves counting its bases
 
 /// The same field, stored but omitted from responses.
 template <class Field>

@@ -11,6 +11,7 @@
 #include <functional>
 #include <initializer_list>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -28,16 +29,27 @@ namespace detail {
 std::size_t position_at(const record_type& row, std::size_t offset);  // check() reports a missing field
 template <record Row, class T, class Facts>
 requires std::derived_from<Row, Facts> std::size_t position_of(T Facts::*member) {
-  const Row probe{};
-  return position_at(type_of<Row>(), offset_in(&probe, &(probe.*member)));
+  const auto& type = type_of<Row>();
+  const auto& probe = *static_cast<const Row*>(type.defaults.get());
+  return position_at(type, offset_in(&probe, &(probe.*member)));
 }
 /// Reports an unknown name, and then returns nullopt.
 std::optional<std::uint16_t> context_index(system_declaration& system, std::string_view name);
-finder_declaration sum_of(const resource_declaration& r, std::string name, std::string_view finder, std::vector<std::size_t> group_by,
-                          builder_log& log);
-finder_declaration among(const record_type& row, std::string name, std::size_t field, std::initializer_list<std::string_view> literals,
-                         builder_log& log);
-finder_declaration index_on(const resource_declaration& r, std::vector<std::size_t> fields);
+
+// What needs no template is in the library, where it is compiled once.
+using positions = std::initializer_list<std::size_t>;
+/// `offsets`: for each field of the finder, the members of inside(…).
+void add_finder(resource_declaration& r, std::string_view name, bool plain_array, positions fields,
+                std::initializer_list<std::span<const std::size_t>> offsets);
+void add_finder_up_to(resource_declaration& r, std::string_view name, std::size_t field);
+/// `up_to`: the position of a second field, which has an upper bound.
+void add_finder_among(resource_declaration& r, std::string_view name, std::size_t field, std::initializer_list<std::string_view> literals,
+                      std::optional<std::size_t> up_to, builder_log& log);
+void add_index(resource_declaration& r, positions fields);
+void add_sum(resource_declaration& r, std::string_view name, std::string_view finder, positions group_by, builder_log& log);
+void add_grant(resource_declaration& r, std::string_view role, std::optional<std::size_t> own, std::vector<std::string>&& operations);
+void add_verb(resource_declaration& r, verb on, std::string_view status_or_action, const record_type& command);
+void add_projection(view_declaration& v, const record_type& event, decltype(projection_declaration::apply)&& apply);
 
 /// The record type of a member, or of its items.
 template <class T>
@@ -67,16 +79,13 @@ std::size_t position_of(const member_path<Member>& path) {
   return position_of<Row>(path.outermost);
 }
 template <class Member>
-std::vector<std::size_t> offsets_inside(const Member&) {
+std::span<const std::size_t> offsets_inside(const Member&) {
   return {};
 }
 template <class Member>
-std::vector<std::size_t> offsets_inside(const member_path<Member>& path) {
+std::span<const std::size_t> offsets_inside(const member_path<Member>& path) {
   return path.offsets;
 }
-/// `offsets`: for each field of the finder.
-finder_declaration with_nested_path(finder_declaration finder, const record_type& row,
-                                    const std::vector<std::vector<std::size_t>>& offsets);
 
 template <class T>
 setting_value finder_argument(const T& given) {
@@ -115,56 +124,65 @@ class resource_builder : protected detail::builder_base {
   /// Equality on the given members; the query parameters carry the fields' names. A member may be `inside(…)`.
   /// One of them may be in a list: a row is then found, once, if any item is equal.
   template <class... Member>
-  Self& finder(std::string finder_name, Member... members) {
-    return add(equal_on(std::move(finder_name), false, members...));
+  Self& finder(std::string_view finder_name, Member... members) {
+    detail::add_finder(builder().resource(), finder_name, false, {detail::position_of<Row>(members)...},
+                       {detail::offsets_inside(members)...});
+    return builder();
   }
   /// As `finder`, answered as a plain JSON array of rows with their ids.
   template <class... Member>
-  Self& plain_finder(std::string finder_name, Member... members) {
-    return add(equal_on(std::move(finder_name), true, members...));
+  Self& plain_finder(std::string_view finder_name, Member... members) {
+    detail::add_finder(builder().resource(), finder_name, true, {detail::position_of<Row>(members)...},
+                       {detail::offsets_inside(members)...});
+    return builder();
   }
   /// Rows whose member is at most the parameter.
   template <class Member>
-  Self& finder_up_to(std::string finder_name, Member member) {
-    return add({std::move(finder_name), {detail::position_of<Row>(member)}, true, false});
+  Self& finder_up_to(std::string_view finder_name, Member member) {
+    detail::add_finder_up_to(builder().resource(), finder_name, detail::position_of<Row>(member));
+    return builder();
   }
   /// The same among the rows that have this status. Other rows are not indexed.
   template <class Member, class Status>
-  Self& finder_up_to(std::string finder_name, Member member, Status status_member, std::string_view literal) {
-    auto made = detail::among(type_of<Row>(), std::move(finder_name), detail::position_of<Row>(status_member), {literal}, system_->log);
-    made.fields.push_back(detail::position_of<Row>(member));
-    made.up_to = true;
-    return add(std::move(made));
+  Self& finder_up_to(std::string_view finder_name, Member member, Status status_member, std::string_view literal) {
+    detail::add_finder_among(builder().resource(), finder_name, detail::position_of<Row>(status_member), {literal},
+                             detail::position_of<Row>(member), system_->log);
+    return builder();
   }
   /// Equality on a status, restricted to these values, such as the open ones.
   template <class Member>
-  Self& finder_among(std::string finder_name, Member member, std::initializer_list<std::string_view> literals) {
-    return add(detail::among(type_of<Row>(), std::move(finder_name), detail::position_of<Row>(member), literals, system_->log));
+  Self& finder_among(std::string_view finder_name, Member member, std::initializer_list<std::string_view> literals) {
+    detail::add_finder_among(builder().resource(), finder_name, detail::position_of<Row>(member), literals, std::nullopt, system_->log);
+    return builder();
   }
   /// Declares an index. With equality filters on the leading members, lists of any length can be sorted and range-filtered by the last.
   template <class... Member>
   requires(sizeof...(Member) > 0) Self& index(Member... members) {
-    return add(detail::index_on(builder().resource(), {detail::position_of<Row>(members)...}));
+    detail::add_index(builder().resource(), {detail::position_of<Row>(members)...});
+    return builder();
   }
   /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
   /// Money is added up too, with one sum for each currency. Optional fields are left out.
   template <class... Member>
-  Self& sum(std::string sum_name, std::string_view of_finder, Member... group_by) {
-    return add(detail::sum_of(builder().resource(), std::move(sum_name), of_finder, {detail::position_of<Row>(group_by)...}, system_->log));
+  Self& sum(std::string_view sum_name, std::string_view of_finder, Member... group_by) {
+    detail::add_sum(builder().resource(), sum_name, of_finder, {detail::position_of<Row>(group_by)...}, system_->log);
+    return builder();
   }
   /// As `sum`, of all rows that the request's filters select.
   template <class... Member>
-  Self& sum_all(std::string sum_name, Member... group_by) {
-    return sum(std::move(sum_name), {}, group_by...);
+  Self& sum_all(std::string_view sum_name, Member... group_by) {
+    return sum(sum_name, {}, group_by...);
   }
   /// Grants the role these operations on every row.
-  Self& permits(std::string role, std::vector<std::string> allowed_operations) {
-    return grant({std::move(role), std::nullopt, std::move(allowed_operations)});
+  Self& permits(std::string_view role, std::vector<std::string> allowed_operations) {
+    detail::add_grant(builder().resource(), role, std::nullopt, std::move(allowed_operations));
+    return builder();
   }
   /// Grants the role these operations on rows whose member `own` matches the principal, both before and after a command.
   template <class Member>
-  Self& permits_own(std::string role, Member own, std::vector<std::string> allowed_operations) {
-    return grant({std::move(role), detail::position_of<Row>(own), std::move(allowed_operations)});
+  Self& permits_own(std::string_view role, Member own, std::vector<std::string> allowed_operations) {
+    detail::add_grant(builder().resource(), role, detail::position_of<Row>(own), std::move(allowed_operations));
+    return builder();
   }
 
  protected:
@@ -172,20 +190,7 @@ class resource_builder : protected detail::builder_base {
       : builder_base(system, at, kind, name) {}
 
  private:
-  template <class... Member>
-  static finder_declaration equal_on(std::string name, bool plain_array, const Member&... members) {
-    return detail::with_nested_path({std::move(name), {detail::position_of<Row>(members)...}, false, plain_array}, type_of<Row>(),
-                                    {detail::offsets_inside(members)...});
-  }
   Self& builder() { return static_cast<Self&>(*this); }
-  Self& add(finder_declaration f) {
-    builder().resource().finders.push_back(std::move(f));
-    return builder();
-  }
-  Self& grant(grant_declaration g) {
-    builder().resource().grants.push_back(std::move(g));
-    return builder();
-  }
 };
 
 template <record State>
@@ -234,9 +239,9 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return on(verb::create, {}, type_of<Command>());
   }
   template <record Command>
-  context_builder& on_status(std::string status) {
+  context_builder& on_status(std::string_view status) {
     if (status.empty()) this->report("has on_status without a status; name one, or use on_patch");
-    return on(verb::patch, std::move(status), type_of<Command>());
+    return on(verb::patch, status, type_of<Command>());
   }
   template <record Command>
   context_builder& on_patch() {
@@ -254,15 +259,14 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// `POST /orders/7/refund`. The body has the command's fields, and may be empty; the answer is the resource. Each resource has a link of
   /// this name, and grants use the name, too.
   template <record Command>
-  context_builder& on_action(std::string name) {
-    resource().verbs.push_back({verb::action, {}, &type_of<Command>(), std::move(name)});
-    return *this;
+  context_builder& on_action(std::string_view name) {
+    return on(verb::action, name, type_of<Command>());
   }
   /// Declares an action that is available only while is_possible(const State&). Otherwise the link is omitted, and the request is rejected
   /// with the reason from decide(), or else with 409. Policies, asks and timers may send the command in any state.
   template <record Command, std::predicate<const State&> Test>
-  context_builder& on_action(std::string name, Test is_possible) {
-    on_action<Command>(std::move(name));
+  context_builder& on_action(std::string_view name, Test is_possible) {
+    on_action<Command>(name);
     resource().verbs.back().is_possible = [is_possible](const void* s) -> bool {
       return std::invoke(is_possible, *static_cast<const State*>(s));
     };
@@ -369,8 +373,9 @@ class context_builder : public resource_builder<State, context_builder<State>> {
                     { evolve(s, e) } -> std::same_as<detail::fields_copied>;
                   })
       if (detail::has_own_evolve<State, typename Event::named>)
-        this->report("would not use the evolve of '" + std::string(Event::type_name) +
-                     "' that another file has; declare it in the header of the event");
+        this->report("would not use the evolve of", type_of<Event>(), "that another file has; declare it in the header of the event");
+    if constexpr (requires(const Event& e) { evolve(std::declval<State>(), e); })
+      this->report("has an evolve of", type_of<Event>(), "that cannot change the state; take the state as a non-const reference");
     return {&type_of<Event>(), [](void* s, const void* e) { evolve(*static_cast<State*>(s), *static_cast<const Event*>(e)); }};
   }
   // The state has the member too, so the home of an existing aggregate can be computed.
@@ -388,8 +393,8 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     };
     return *this;
   }
-  context_builder& on(verb v, std::string status, const record_type& command) {
-    resource().verbs.push_back({v, std::move(status), &command});
+  context_builder& on(verb v, std::string_view status_or_action, const record_type& command) {
+    detail::add_verb(resource(), v, status_or_action, command);
     return *this;
   }
 };
@@ -409,10 +414,10 @@ class view_builder : public resource_builder<Row, view_builder<Row>> {
   /// Like projects(), with any function as the projection.
   template <record Event, class Apply>
   view_builder& on(Apply apply) {
-    self().projections.push_back({&type_of<Event>(), [apply](row_store& store, const void* e, const event_meta& m) {
-                                    rows<Row> all(store);
-                                    apply(all, *static_cast<const Event*>(e), m);
-                                  }});
+    detail::add_projection(self(), type_of<Event>(), [apply](row_store& store, const void* e, const event_meta& m) {
+      rows<Row> all(store);
+      apply(all, *static_cast<const Event*>(e), m);
+    });
     return *this;
   }
 
@@ -487,11 +492,42 @@ inline constexpr number_as_field<Field> number_as{};
 template <record Event, record Source>
 class receiver_builder;
 
+namespace detail {
+/// The part of reaction_builder that does not depend on the event's type. It applies the conditions.
+class reaction_base {
+ public:
+  reaction_base(system_declaration& system, const record_type& event);
+  reaction_base(const reaction_base&);
+  reaction_base& operator=(const reaction_base&);
+  ~reaction_base();
+
+ protected:
+  /// Returns its position.
+  std::size_t add_policy(const record_type& command, decltype(policy_declaration::make)&& make) const;
+  void add_sweep(const record_type& command, decltype(sweep_declaration::make)&& make, std::string_view finder,
+                 decltype(sweep_declaration::arguments)&& arguments) const;
+  void add_notification(std::string_view context, decltype(notification_declaration::make)&& make) const;
+  void set_receiver(std::size_t policy, decltype(policy_declaration::to)&& to) const;
+  void add_condition(std::function<bool(const void* event)>&& test);
+  /// No command if `command` is empty.
+  static std::vector<policy_command> as_commands(value&& command);
+
+ private:
+  template <class Made>
+  std::function<Made(const void*, const event_meta&)> with_condition(std::function<Made(const void*, const event_meta&)> make) const;
+
+  system_declaration* system_;
+  const record_type* event_;
+  std::function<bool(const void* event)> applies_;  ///< empty: always
+  std::size_t unused_condition_ = 0;                ///< the mistake that `applies_` is until something uses it
+};
+}  // namespace detail
+
 /// Declares the commands and notifications that an event causes.
 template <record Event>
-class reaction_builder {
+class reaction_builder : protected detail::reaction_base {
  public:
-  explicit reaction_builder(system_declaration& system) : system_(&system) {}
+  explicit reaction_builder(system_declaration& system) : reaction_base(system, type_of<Event>()) {}
 
   /// Sends a Command composed from the event.
   template <record Command>
@@ -505,23 +541,20 @@ class reaction_builder {
   /// make(const Event&) or make(const Event&, const event_meta&) → Command or std::optional<Command>
   template <record Command, class Make>
   receiver_builder<Event, Event> tell(Make make) {
-    add<Command>([make = with_condition<Command>(std::move(make))](const void* e, const event_meta& m) {
-      std::vector<policy_command> all;
-      if (auto c = make(e, m)) all.push_back({value::of(std::move(*c))});
-      return all;
-    });
-    return {*this, system_->policies.size() - 1};
+    return {*this, add_policy(type_of<Command>(), [make = std::move(make)](const void* e, const event_meta& m) {
+              return as_commands(make_value<Command>(make, e, m));
+            })};
   }
   /// Sends several commands: make(const Event&[, const event_meta&]) → std::vector<Command>. They are recorded with the event, and each is
   /// delivered separately. Those for one aggregate keep their order.
   template <record Command, class Make>
   receiver_builder<Event, Command> tell_each(Make make) {
-    add<Command>([make = with_condition<std::vector<Command>>(std::move(make))](const void* e, const event_meta& m) {
-      std::vector<policy_command> all;
-      for (auto& c : make(e, m).value_or(std::vector<Command>())) all.push_back({value::of(std::move(c))});
-      return all;
-    });
-    return {*this, system_->policies.size() - 1};
+    return {*this, add_policy(type_of<Command>(), [make = std::move(make)](const void* e, const event_meta& m) {
+              std::vector<policy_command> all;
+              for (auto& c : call<std::optional<std::vector<Command>>>(make, e, m).value_or(std::vector<Command>()))
+                all.push_back({value::of(std::move(c))});
+              return all;
+            })};
   }
   /// Sends a Command composed from the event to every aggregate that a finder of the receiving context finds, in all shards. Each argument
   /// is a constant (a status by its name), or a member or function of the Command. The aggregates are found page by page, some time after
@@ -533,47 +566,39 @@ class reaction_builder {
   /// make(const Event&[, const event_meta&]) → Command or std::optional<Command>
   template <record Command, class Make, class... Argument>
   requires(!std::convertible_to<Make, std::string>) reaction_builder tell_all(Make make, std::string finder, Argument... arguments) {
-    const auto erased = [make = with_condition<Command>(std::move(make))](const void* e, const event_meta& m) {
-      auto c = make(e, m);
-      return c ? value::of(std::move(*c)) : value();
-    };
-    system_->sweeps.push_back(
-        {&type_of<Event>(), &type_of<Command>(), erased, std::move(finder), {detail::erased_argument<Command>(arguments)...}});
+    const auto erased = [make = std::move(make)](const void* e, const event_meta& m) { return make_value<Command>(make, e, m); };
+    add_sweep(type_of<Command>(), erased, finder, {detail::erased_argument<Command>(arguments)...});
     return *this;
   }
   /// make(const Event&[, const event_meta&]) → notification or std::optional<notification>; it waits while `context` is stopped.
   template <class Make>
   reaction_builder notify(std::string_view context, Make make) {
-    const auto index = detail::context_index(*system_, context).value_or(0);
-    system_->notifications.push_back({&type_of<Event>(), index, with_condition<notification>(std::move(make))});
+    add_notification(
+        context, [make = std::move(make)](const void* e, const event_meta& m) { return call<std::optional<notification>>(make, e, m); });
     return *this;
   }
 
- protected:
-  void use_condition() const {
-    if (applies_) system_->log.withdraw(unused_condition_);
-  }
-
-  system_declaration* system_;
-  std::function<bool(const Event&)> applies_;  ///< empty: always
-  std::size_t unused_condition_ = 0;           ///< the mistake that `applies_` is until something uses it
-
  private:
-  template <record Command>
-  void add(decltype(policy_declaration::make) make) {
-    system_->policies.push_back({&type_of<Event>(), &type_of<Command>(), 0, std::move(make), {}});  // build() finds the receiver
+  template <class Make>
+  static decltype(auto) call_with_event(const Make& make, const void* event, [[maybe_unused]] const event_meta& m) {
+    if constexpr (requires(const Event& e) { make(e, m); })
+      return make(*static_cast<const Event*>(event), m);
+    else
+      return make(*static_cast<const Event*>(event));
   }
   template <class Made, class Make>
-  auto with_condition(Make make) const {
-    use_condition();
-    return [make = std::move(make), applies = applies_](const void* event, const event_meta& m) -> std::optional<Made> {
-      const auto& e = *static_cast<const Event*>(event);
-      if (applies && !applies(e)) return std::nullopt;
-      if constexpr (std::invocable<const Make&, const Event&, const event_meta&>)
-        return make(e, m);
-      else
-        return make(e);
-    };
+  static Made call(const Make& make, const void* e, const event_meta& m) {
+    return call_with_event(make, e, m);
+  }
+  /// Empty if make() returns std::nullopt.
+  template <record Command, class Make>
+  static value make_value(const Make& make, const void* e, const event_meta& m) {
+    if constexpr (std::is_same_v<decltype(call_with_event(make, e, m)), Command>) {
+      return value::of_result<Command>([&] { return call_with_event(make, e, m); });
+    } else {
+      auto c = call<std::optional<Command>>(make, e, m);
+      return c ? value::of(std::move(*c)) : value();
+    }
   }
 };
 
@@ -587,11 +612,9 @@ class receiver_builder : public reaction_builder<Event> {
   /// command goes to the aggregate that its key finds, or to the sender's own number.
   template <class To>
   reaction_builder<Event> at(To to) {
-    auto& policy = this->system_->policies.at(policy_);
-    if (policy.to) this->system_->log.report("a policy of '" + std::string(Event::type_name) + "' has at twice; keep one");
-    policy.to = [to](const void* event, const void* command) {
+    this->set_receiver(policy_, [to](const void* event, const void* command) {
       return static_cast<std::uint64_t>(std::invoke(to, *static_cast<const Source*>(std::same_as<Source, Event> ? event : command)));
-    };
+    });
     return *this;
   }
 
@@ -608,18 +631,13 @@ class policy_builder : public reaction_builder<Event> {
   /// Restricts the rest of this expression to events that pass the test. All conditions must hold, and they are tested in their order.
   template <class Test>
   [[nodiscard]] policy_builder when(Test test) const {
-    this->use_condition();
-    policy_builder narrower(*this->system_);
-    narrower.applies_ = [earlier = this->applies_, test](const Event& e) {
-      return (!earlier || earlier(e)) && static_cast<bool>(std::invoke(test, e));
-    };
-    narrower.unused_condition_ = this->system_->log.report("a condition on '" + std::string(Event::type_name) +
-                                                           "' restricts nothing; continue its expression with tell or notify");
+    auto narrower = *this;
+    narrower.add_condition([test](const void* e) { return static_cast<bool>(std::invoke(test, *static_cast<const Event*>(e))); });
     return narrower;
   }
   template <class Test>
   [[nodiscard]] policy_builder unless(Test test) const {
-    return when(std::not_fn(test));
+    return when([test](const Event& e) { return !std::invoke(test, e); });
   }
 };
 
@@ -741,25 +759,23 @@ class book_builder : detail::builder_base {
 /// Builds a system_declaration. Contexts, views and finders are stored by name, so they can be declared in any order.
 class system_builder {
  public:
-  explicit system_builder(std::string name) { system_.name = std::move(name); }
+  /// It is cold, so that the compiler spends little time on the function that declares a system.
+  [[gnu::cold]] explicit system_builder(std::string name);
+  system_builder(const system_builder&);
+  system_builder(system_builder&&) noexcept;
+  ~system_builder();
 
   template <record State>
-  context_builder<State> context(std::string name, std::string singular, std::string collection) {
-    auto& c = add_context(std::move(name));
-    c.state = &type_of<State>();
+  context_builder<State> context(std::string_view name, std::string_view singular, std::string_view collection) {
+    auto& c = add_context(name, singular, collection, type_of<State>());
     if constexpr (requires(const State& s) { archived(s); })
       c.archived = [](const void* s) { return archived(*static_cast<const State*>(s)); };
-    c.resource = resource_declaration{std::move(collection), std::move(singular), c.state};
     return {system_, c.index};
   }
   /// A context that owns views and notifications only. One that was renamed also gives the name under which it was first stored.
   void context(std::string name, std::string_view stored_as = {});
   /// An external service, with the default of its URL. It is a context, too: it has an outbox and a bulkhead, and can be stopped.
-  service_builder external(std::string name, std::string url = {}) {
-    auto& c = add_context(std::move(name));
-    c.service = service_declaration{std::move(url)};
-    return {system_, c.index};
-  }
+  service_builder external(std::string name, std::string url = {});
   /// The system had a context with this stored name. Its aggregates are no longer served, and its records stay in the journal.
   void removed_context(std::string stored_name) { add_context(std::move(stored_name)).is_removed = true; }
   /// The system had events or commands with these stored names. They stay in the journal, and read as records without fields.
@@ -767,11 +783,8 @@ class system_builder {
   void removed_types(const std::vector<std::string>& stored_names);
 
   template <record Row>
-  view_builder<Row> view(std::string_view context, std::string singular, std::string collection) {
-    const auto index = static_cast<std::uint16_t>(system_.views.size());
-    const resource_declaration shown{std::move(collection), singular, &type_of<Row>()};
-    system_.views.push_back({std::move(singular), index, detail::context_index(system_, context).value_or(0), shown, {}});
-    return {system_, index};
+  view_builder<Row> view(std::string_view context, std::string_view singular, std::string_view collection) {
+    return {system_, add_view(context, singular, collection, type_of<Row>())};
   }
   template <record Event>
   policy_builder<Event> whenever() {
@@ -793,16 +806,11 @@ class system_builder {
   }
 
   /// Declares a consistency check (book_declaration). `invariant_text` states in one sentence what holds whenever no saga is in progress.
-  book_builder<detail::unit_amount> book(std::string name, std::string invariant_text) {
-    system_.books.push_back({std::move(name), std::move(invariant_text)});
-    return {system_, system_.books.size() - 1, {}};
-  }
+  book_builder<detail::unit_amount> book(std::string_view name, std::string_view invariant_text);
 
   /// These roles are staff, like managers and operators: they have no budget, and an erasure leaves their names. All others are customers.
-  void staff_roles(const std::vector<std::string>& roles) {
-    system_.staff_roles.insert(system_.staff_roles.end(), roles.begin(), roles.end());
-  }
-  void setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
+  void staff_roles(const std::vector<std::string>& roles);
+  void setting(setting_declaration s);
   /// A program without this module refuses to serve the system. A module's declare() calls it.
   void needs_module(std::string name) { system_.modules.push_back(std::move(name)); }
   /// Adds a constant member to every object of the event feed, for consumers that expect it.
@@ -815,6 +823,8 @@ class system_builder {
 
  private:
   context_declaration& add_context(std::string name);
+  context_declaration& add_context(std::string_view name, std::string_view singular, std::string_view collection, const record_type& state);
+  std::size_t add_view(std::string_view context, std::string_view singular, std::string_view collection, const record_type& row);
   schedule_builder add_schedule(schedule_declaration schedule, std::string cron, std::string time_zone);
   system_declaration system_;
 };

@@ -46,7 +46,12 @@ struct deliver : command<"deliver", recipe> {};
 struct delivered : event<"Delivered", recipe> {};
 struct sale : row<"sale", recipe> {};
 
-result<outcome> decide(const tour&, const deliver& c, const given&) { return record_event(compose<delivered>(c)); }
+// record_event() would fail the start of the versions that have no tours.
+result<outcome> decide(const tour&, const deliver& c, const given&) {
+  outcome o;
+  o.events.push_back(value::of(compose<delivered>(c)));
+  return o;
+}
 
 result<outcome> decide(const order&, const place& c, const given& g) {
   if (!g.reply<paid>()) return ask<pay>(recipe{});

@@ -41,7 +41,8 @@ struct terms {
   static field_list fields() {
     const auto from_cents = [](std::int64_t cents) { return decimal{cents / 100, static_cast<std::uint32_t>(cents % 100 * 10'000)}; };
     if (is_careless)
-      return {field<&terms::gift>("gift"), field<&terms::wait>("wait"), field<&terms::quantity>("quantity"), field<&terms::price>("price")};
+      return {field<&terms::refundable>("refundable"), field<&terms::gift>("gift"), field<&terms::wait>("wait"),
+              field<&terms::quantity>("quantity"), field<&terms::price>("price")};
     return {field<&terms::refundable>("refundable"),
             field<&terms::gift>("gift").formerly_defaulted_to(false),
             field<&terms::wait>("wait"),

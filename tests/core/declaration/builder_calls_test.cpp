@@ -15,9 +15,10 @@ struct amount {
   std::int64_t amount = 0;
   static field_list fields() { return {field<&amount::amount>("amount")}; }
 };
-struct order : state<"order", amount> {
+struct no_part {
   std::int64_t unlisted = 0;
 };
+struct order : state<"order", amount>, no_part {};
 struct wallet : state<"wallet", amount> {};
 struct page : row<"page", amount> {};
 struct placed : event<"Placed", amount> {};

@@ -32,9 +32,10 @@ struct numbered {
 };
 
 struct poured : event<"poured", size> {};
-struct cup : state<"cup", size, price> {
+struct no_part {
   std::int64_t unlisted = 0;
 };
+struct cup : state<"cup", size, price>, no_part {};
 struct pour : command<"pour", size> {};
 struct bill : state<"bill", sum> {};
 struct charge : command<"charge", sum> {};

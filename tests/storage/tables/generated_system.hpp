@@ -69,6 +69,7 @@ struct leaf_cell {
   std::string text;
 };
 struct inner {
+  inner() = default;  // its fields are not its members, so these must not be counted
   std::array<leaf_cell, cells_max> leaves;
   static inline field_list described;  // the fields being declared
   static field_list fields() { return described; }
@@ -154,8 +155,8 @@ inline field_spec choice_field(const field_model& f) {
   }
   auto spec = detail::describe<std::int32_t>(kept(f.name));
   detail::describe_literals(spec, declared);
-  const auto owner = std::make_shared<detail::described<std::int32_t>>();
-  detail::describe_default(spec, owner->field, &owner->member, owner, declared);
+  detail::describe_default(
+      spec, new std::int32_t(), [](void* member) { delete static_cast<std::int32_t*>(member); }, declared);
   return spec;
 }
 
