@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Builds the documentation site in build/site, with MkDocs and Doxygen. It installs what is missing, and builds the program unless CREMA_BIN
-# names one. A broken link, or a page that is not in the navigation (tools/site/mkdocs.yml), fails the build.
+# Builds the documentation site in build/site, with Zensical and Doxygen. It installs what is missing, and builds the program unless CREMA_BIN
+# names one. A broken link, or a page that is not in the navigation (tools/site/zensical.yml), fails the build.
 #   tools/site.sh            builds the site
 #   tools/site.sh --serve    also serves it on http://127.0.0.1:8000
 set -euo pipefail
 
-mermaid=11.17.2 # the major version that Material for MkDocs expects
+mermaid=12.4.1 # the major version that Zensical expects
 
 [[ $# -eq 0 || $* == --serve ]] || { sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}" >&2 && exit 2; }
 [[ -z ${CREMA_BIN:-} ]] || CREMA_BIN=$(realpath -e -- "$CREMA_BIN")
@@ -18,7 +18,7 @@ export CREMA_BIN=${CREMA_BIN:-$PWD/build/release/crema}
 tools=build/site-tools
 locks=$({ cat tools/site/requirements.txt && echo "$mermaid" && pwd; } | sha256sum) # a venv is not relocatable
 if [[ ! -f $tools/installed || $(<$tools/installed) != "$locks" ]]; then
-  echo "Installing MkDocs and Mermaid into $tools" >&2
+  echo "Installing Zensical and Mermaid into $tools" >&2
   rm -rf $tools
   /usr/bin/python3 -m venv $tools
   $tools/bin/pip install --quiet -r tools/site/requirements.txt
@@ -28,7 +28,11 @@ if [[ ! -f $tools/installed || $(<$tools/installed) != "$locks" ]]; then
   echo "$locks" >$tools/installed
 fi
 
-PYTHONDONTWRITEBYTECODE=1 $tools/bin/mkdocs build --config-file tools/site/mkdocs.yml
+project=build/site-project
+rm -rf $project build/site
+$tools/bin/python -B tools/site/pages.py $project
+$tools/bin/zensical build --config-file $project/zensical.yml
+mv $project/site build/site
 cp $tools/dist/mermaid.min.js build/site/assets
 cp $tools/LICENSE build/site/assets/mermaid.LICENSE.txt
 CREMA_INCLUDES=$(echo include modules/*/include) doxygen tools/site/Doxyfile

@@ -1,22 +1,31 @@
-"""Runs the transcripts of README.md with the real run.sh. No command is repeated, so the page must show every wait that it needs."""
+"""Runs the transcripts of README.md and docs/sagas.md with the real run.sh. No command is repeated, so a page must show every wait that it needs."""
 
 import contextlib
 
 import pytest
 import requests
 
+import extract
 from checkout import Checkout
 from crema import REPOSITORY
 from terminal import typed_in
 
 TYPED = typed_in((REPOSITORY / "README.md").read_text(encoding="utf-8"))
+SAGAS = (REPOSITORY / "docs/sagas.md").read_text(encoding="utf-8")
 
 
-def test_what_is_typed_prints_what_is_shown(tmp_path):
-    assert len(TYPED) > 20
+@pytest.mark.parametrize("typed", [TYPED, typed_in(SAGAS)], ids=["readme", "sagas"])
+def test_what_is_typed_prints_what_is_shown(tmp_path, typed):
+    assert len(typed) > 10
     with contextlib.closing(Checkout(tmp_path)) as checkout:
-        for command, shown in [("./run.sh", ""), *TYPED]:
+        for command, shown in [("./run.sh", ""), *typed]:
             checkout.type(command, shown)
+
+
+def test_the_code_of_the_saga_is_that_of_the_cafeteria():
+    source = " ".join(word for file in (REPOSITORY / "behaviors/cafeteria").glob("*.cpp") for word in file.read_text(encoding="utf-8").split())
+    excerpts = [block.text for block in extract.blocks(SAGAS) if block.language == "cpp"]
+    assert excerpts and [excerpt for excerpt in excerpts if " ".join(excerpt.split()) not in source] == []
 
 
 @pytest.mark.parametrize("start", ["./run.sh --cluster 3", "./run.sh --services"], ids=["cluster", "services"])

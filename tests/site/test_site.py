@@ -3,7 +3,9 @@
 import contextlib
 import functools
 import http.server
+import json
 import os
+import re
 import subprocess
 import threading
 
@@ -86,22 +88,61 @@ def test_a_broken_link_is_found(page, tmp_path):
             "index.html links to next.html#gone", "next.html links to gone.html", "next.html loads https://example.com/a.png"]
 
 
-@pytest.mark.parametrize("size", [DESK, PHONE], ids=["desk", "phone"])
+def search(page, words):
+    page.get_by_role("combobox", name="Search").fill(words)
+    return page.get_by_role("listbox", name="Search results")
+
+
+@pytest.mark.parametrize("size, button", [(DESK, ".md-search__button"), (PHONE, ".md-header__button[for=__search]")], ids=["desk", "phone"])
+def test_search_leads_to_the_page(site, page, size, button):
+    page.set_viewport_size(size)
+    page.goto(site + "index.html")
+    page.locator(button).click()
+    search(page, "ticket sales").get_by_role("option").first.click()
+    page.wait_for_url(f"{site}docs/tutorial.html*")
+
+
+@pytest.fixture(scope="module")
+def searching(site, browser):
+    """One page with an open search for all queries, because each new page builds the index again."""
+    with browser.new_page(viewport=DESK, reduced_motion="reduce") as page:
+        page.goto(site + "index.html")
+        page.locator(".md-search__button").click()
+        yield page
+
+
 @pytest.mark.parametrize("words, target", [
-    ("ticket sales", "docs/tutorial.html"),
+    ("getting started", "docs/tutorial.html"),
+    ("change port", "docs/operate/run.html"),
+    ("stop a service", "docs/operate/run.html"),
+    ("where are the logs", "docs/operate/run.html"),
+    ("delete all data", "docs/operate/run.html"),
+    ("port already in use", "docs/errors/node/address-in-use.html"),
+    ("disk full", "docs/errors/node/disk-full.html"),
+    ("liveness probe", "docs/conditions.html"),
+    ("saga", "docs/sagas.html"),
+    ("compensation", "docs/sagas.html"),
+    ("restore a backup", "docs/operate/backup.html"),
+    ("authentication", "docs/access.html"),
+    ("enable https", "docs/http.html"),
+    ("environment variables", "docs/settings.html"),
+    ("add a field", "docs/schema-evolution.html"),
+    ("add a node", "docs/cluster.html"),
+    ("unit test", "docs/testing.html"),
     ("managementToken", "reference/settings.html"),
     ("cluster drain", "reference/commands.html"),
     ("crema_cluster_term", "reference/metrics.html"),
     ("idempotency-key-reused", "reference/errors.html"),
 ])
-def test_search_leads_to_the_page(site, page, size, words, target):
-    page.set_viewport_size(size)
-    page.goto(site + "index.html")
-    if size == PHONE:
-        page.locator(".md-header__button[for=__search]").click()
-    page.get_by_role("textbox", name="Search").press_sequentially(words)
-    page.locator(f".md-search-result__item:nth-child(-n+3) a[href*='{target}']").first.click()
-    page.wait_for_url(f"{site}{target}*")
+def test_the_page_is_among_the_first_three_results(searching, words, target):
+    expect(search(searching, "").get_by_role("option")).to_have_count(0)
+    expect(search(searching, words).locator(f":scope > :nth-child(-n+3) a[href*='{target}']").first).to_be_visible()
+
+
+def test_search_leaves_out_the_internals(site):
+    indexed = {item["location"].partition("#")[0] for item in json.loads((SITE / "search.json").read_bytes())["items"]}
+    assert {"docs/tutorial.html", "examples/bank/index.html", "README.ko.html"} <= indexed
+    assert [name for name in indexed if re.match("CHANGELOG|docs/adr/|docs/formats/|source/|storage/|tests/", name)] == []
 
 
 def test_the_api_reference_has_a_search(site, page):

@@ -1,4 +1,4 @@
-"""An MkDocs hook that generates the pages in reference/ from the program that CREMA_BIN names."""
+"""Generates the pages in reference/ from the program that CREMA_BIN names."""
 
 import contextlib
 import itertools
@@ -10,9 +10,6 @@ import subprocess
 import tempfile
 import time
 import urllib.request
-
-from mkdocs.exceptions import PluginError
-from mkdocs.structure.files import File
 
 BINARY = os.environ["CREMA_BIN"]
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("CREMA_")}  # these would be read as settings
@@ -66,7 +63,7 @@ def running_node():
                     break
                 except OSError:
                     if node.poll() is not None or time.monotonic() > end:
-                        raise PluginError(f"{BINARY} did not become ready, so the reference cannot be generated.") from None
+                        raise SystemExit(f"{BINARY} did not become ready, so the reference cannot be generated.") from None
                     time.sleep(0.1)
             yield get
         finally:
@@ -122,8 +119,8 @@ def errors(get):
         yield f"## {path.rpartition('/')[2]}\n\n**{title}**\n{text}\n"
 
 
-def on_files(files, config):
+def pages():
+    """The Markdown of each page, by its path."""
     with running_node() as get:
-        pages = {"api": [API], "commands": commands(), "settings": settings(), "metrics": metrics(get), "errors": errors(get)}
-        for name, parts in pages.items():
-            files.append(File.generated(config, f"reference/{name}.md", content="\n".join(parts)))
+        parts = {"api": [API], "commands": commands(), "settings": settings(), "metrics": metrics(get), "errors": errors(get)}
+        return {f"reference/{name}.md": "\n".join(page) for name, page in parts.items()}

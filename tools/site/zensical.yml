@@ -1,57 +1,40 @@
-# The documentation site. tools/site.sh builds it.
+# The documentation site. tools/site.sh builds it, from the copy of this file that pages.py completes.
 site_name: Crema
 site_description: Durable actors for C++
-site_url: !ENV CREMA_SITE_URL # where the site is published
-repo_url: !ENV CREMA_REPOSITORY_URL
 edit_uri: ""
-docs_dir: static # pages.py adds the pages, with their paths in the repository
-site_dir: ../../build/site
-hooks: [pages.py, reference.py]
 use_directory_urls: false # keeps the relative paths of <img> and <picture> valid
-
 strict: true
-validation:
-  omitted_files: warn
-  absolute_links: warn
-  unrecognized_links: warn
-  anchors: warn
-not_in_nav: |
-  /source/
-  /README.ko.md
 
 theme:
-  name: material
   font: false # loads no fonts from other hosts
-  icon: { logo: material/coffee }
+  icon: { logo: lucide/coffee }
   palette: # follows the browser, as the pictures do
     - { media: "(prefers-color-scheme: light)", scheme: default, primary: brown, accent: deep orange }
     - { media: "(prefers-color-scheme: dark)", scheme: slate, primary: brown, accent: deep orange }
   features: [content.code.copy, navigation.footer, navigation.prune, navigation.sections, navigation.tabs, search.highlight]
 extra_css: [site.css]
 
-plugins:
-  - search: { separator: '[\s\-,:!=\[\]()"`/]+|\.(?!\d)' } # finds a part of a setting's name
-
 markdown_extensions:
   - attr_list
+  - md_in_html
   - sane_lists
   - tables
   - toc:
       permalink: true
-      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } } # GitHub's anchors
+      slugify: { kwds: { case: lower } } # GitHub's anchors
   - pymdownx.highlight
   - pymdownx.magiclink
   - pymdownx.superfences:
       custom_fences:
-        - { name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format "" }
+        - { name: mermaid, class: mermaid }
 
 # A pattern stands for the pages that match it, and that no other entry names. Without a leading /, it matches at any depth.
-# reference.py generates the pages in reference/.
+# reference.py generates the pages in reference/. pages.py names the entries that the search leaves out.
 nav:
   - Home:
       - README.md
-      - CHANGELOG.md
-  - Tutorial:
+      - Changelog: CHANGELOG.md
+  - Getting started:
       - docs/tutorial.md
       - Examples:
           - /examples/*/README.md
@@ -61,6 +44,7 @@ nav:
           - docs/library.md
           - docs/testing.md
           - docs/nested-fields.md
+          - docs/sagas.md
           - docs/views.md
           - docs/time.md
           - docs/schema-evolution.md
@@ -77,6 +61,7 @@ nav:
       - Operate:
           - docs/operate/README.md
           - docs/operate/install.md
+          - docs/operate/run.md
           - docs/operate/kubernetes.md
           - docs/settings.md
           - docs/access.md
