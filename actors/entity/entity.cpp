@@ -95,6 +95,7 @@ void entity::on_abandoned(const std::string& report) {
   auto d = std::make_shared<delivery>(std::move(*current_));
   current_->payload = d->payload;
   current_->acknowledged = true;
+  thread_share_.release();
   if (deciding_ != nullptr) deciding_->abort();
   record_handled(*d, true, "the handler did not return");
   report_failure(std::move(d), report, handler_failed::cause::fatal);
@@ -227,12 +228,25 @@ void entity::resume_delayed() {
   go_on();
 }
 
-void entity::await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far) {
+// Until on_synced(). Returns synced::decision.
+std::uint64_t entity::suspend(delivery_ptr d, decision_ptr so_far) {
   const auto decision = so_far ? ++asks_ : 0;
   if (so_far)
     (open_ = std::move(so_far))->cause = std::move(d);
   else
     stash_delivery(std::move(d));
+  return decision;
+}
+
+// Looks again after a quarter of the time that the delivery has taken so far.
+void entity::await_thread(delivery_ptr d, decision_ptr so_far) {
+  const auto pause = std::clamp(milliseconds((shared_.time.steady_us() - d->began_us) / 4000), milliseconds(1), hang_check_interval);
+  auto result = d->synced;
+  send_after(this, pause, synced{std::move(result), suspend(std::move(d), std::move(so_far))});
+}
+
+void entity::await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far) {
+  const auto decision = suspend(std::move(d), std::move(so_far));
   shared_.references->sync(goal, [self = caf::actor_cast<caf::actor_addr>(this), decision](const sync_result& r) {
     send_to(caf::actor_cast<caf::actor>(self), synced{std::make_shared<const sync_result>(r), decision});
   });
@@ -394,7 +408,12 @@ bool entity::decide(delivery_ptr& d, decision_ptr so_far, bool has_turn) {
   try {
     auto made = progress::outdated;
     while (made == progress::outdated && (so_far || !is_obsolete(d))) {
+      if (!thread_share_.acquire(d->sender, who_.guard.where.context)) {
+        await_thread(std::move(d), std::move(so_far));
+        return true;
+      }
       made = try_to_decide(d, so_far, has_turn);
+      thread_share_.release();
       if (made == progress::done || !so_far) continue;
       repeat(std::move(d), *so_far);
       return true;
@@ -402,6 +421,7 @@ bool entity::decide(delivery_ptr& d, decision_ptr so_far, bool has_turn) {
     if (made == progress::must_wait) d->synced.reset();
     return made != progress::must_wait;
   } catch (const std::exception& e) {
+    thread_share_.release();
     record_handled(*d, true, "the handler threw an exception");
     const auto cause = cause_of(e, *d, so_far != nullptr);
     report_failure(std::move(d), e.what(), cause);

@@ -16,6 +16,7 @@
 
 #include "actors/entity/command_checks.hpp"
 #include "actors/entity/entity_dependencies.hpp"
+#include "actors/entity/thread_share.hpp"
 #include "actors/entity/wait_queue.hpp"
 #include "actors/runtime/base_actor.hpp"
 #include "actors/transactions/state_loader.hpp"
@@ -142,7 +143,9 @@ class entity : public base_actor {
   bool misbehave_in_step(const fired_fault& f, delivery_ptr& d);
   void stash_delivery(delivery_ptr d);
   void resume_delayed();
+  std::uint64_t suspend(delivery_ptr d, decision_ptr so_far);
   void await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far);
+  void await_thread(delivery_ptr d, decision_ptr so_far);
   void on_synced(const synced& s);
   void report_failure(delivery_ptr d, const std::string& error, handler_failed::cause is = handler_failed::cause::error);
   void record_wait(const delivery& d);
@@ -213,6 +216,7 @@ class entity : public base_actor {
   delivery* current_ = nullptr;        // valid in a step, like the next two
   open_decision* deciding_ = nullptr;  // null before the first ask
   process::step_label step_;
+  thread_share thread_share_;  // held while it decides
   std::int64_t began_us_ = 0;  // when the current step began
   trace_context own_span_;     // the current step's span
   bool busy_ = false;          // a delivery is slowed

@@ -12,6 +12,7 @@ namespace {
 
 struct check_again {};
 constexpr milliseconds check_again_after{1};
+constexpr std::int64_t sweep_every_us = 250'000;
 constexpr std::int64_t rate_sample_us = 500'000;  // spans many commits, so that one slow commit does not refuse a queue
 
 class admission : public base_actor {
@@ -55,6 +56,7 @@ class admission : public base_actor {
   void start_requests(std::int64_t count_min) {
     if (queue_.empty()) return;
     const auto now_us = shared_.time.steady_us();
+    if (now_us >= sweeps_at_us_) refuse_late(now_us);
     auto count = std::max(count_min, running_max_ - (shared_.requests.in_flight - shared_.requests.queued));
     while (!queue_.empty() && (count > 0 || latest_start_us(queue_.front()) < now_us))
       if (start_or_refuse(queue_.pop(), now_us)) --count;
@@ -64,6 +66,13 @@ class admission : public base_actor {
     }
     if (count > 0) control_.on_idle();
     if (!queue_.empty() && !std::exchange(will_check_, true)) send_after(this, check_again_after, check_again{});
+  }
+
+  // Staff may keep other requests from reaching the front.
+  void refuse_late(std::int64_t now_us) {
+    sweeps_at_us_ = now_us + sweep_every_us;
+    for (auto& r : queue_.take_if([now_us](const queued_request& waiting) { return latest_start_us(waiting) < now_us; }))
+      start_or_refuse(std::move(r), now_us);
   }
 
   bool start_or_refuse(queued_request r, std::int64_t now_us) {
@@ -90,7 +99,7 @@ class admission : public base_actor {
   const std::int64_t running_max_ = shared_.settings.queue_above;
   // The node counts as one slot. Its service time is the time between two starts.
   admission_control control_{shared_.settings.ask_time_limit.count() * 1000};
-  std::int64_t sample_began_us_ = 0, started_in_sample_ = 0;
+  std::int64_t sample_began_us_ = 0, started_in_sample_ = 0, sweeps_at_us_ = 0;
   fair_queue<queued_request> queue_;
   bool will_check_ = false;
 };

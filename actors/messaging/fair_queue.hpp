@@ -50,6 +50,19 @@ class fair_queue {
     return all;
   }
 
+  /// The other items keep their order.
+  std::vector<Item> take_if(const auto& holds) {
+    std::vector<Item> taken;
+    auto before = std::exchange(*this, {});
+    served_last_ = before.served_last_;
+    const auto sort_out = [&](process::sender_id sender, std::deque<Item>& line) {
+      for (auto& item : line) holds(item) ? taken.push_back(std::move(item)) : push(sender, std::move(item));
+    };
+    sort_out({}, before.of_staff_);
+    for (auto& [sender, line] : before.of_others_) sort_out({sender}, line);
+    return taken;
+  }
+
   /// Makes room for an item of this sender: removes the newest item of whoever has most. Returns nullopt if that would not be fair.
   std::optional<Item> displace_for(process::sender_id sender) {
     if (lengths_.empty()) return std::nullopt;

@@ -109,7 +109,7 @@ std::jthread issuer_keys::refresh_periodically(std::function<void()> on_change) 
       const bool is_wanted = is_wanted_.wait_for(lock, stop, every_, [this] { return !waiting_.empty(); });
       lock.unlock();
       if (!stop.stop_requested()) refresh(on_change);
-      if (!is_wanted) continue;
+      if (!is_wanted && !stop.stop_requested()) continue;
       lock.lock();
       pauses_until_ms_ = time_.steady_ms() + pause_ms;
       const auto served = std::exchange(waiting_, {});

@@ -17,6 +17,8 @@ TEST_CASE("fair queue: staff go first, the others take turns, and the sender wit
   CHECK((queue.displace_for(kim) == 14 && queue.displace_for(kim) == 13));
   CHECK_FALSE(queue.displace_for(kim));
   CHECK((queue.displace_for(till) == 12 && queue.size() == 6 && queue.front() == 1));
+  queue.push(eve, 99);
+  CHECK(queue.take_if([](int n) { return n == 99; }) == std::vector{99});
   const auto served = queue.pop_all();
   CHECK((served == std::vector{1, 2, 10, 20, 11, 21} || served == std::vector{1, 2, 20, 10, 21, 11}));
 

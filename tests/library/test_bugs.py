@@ -364,6 +364,19 @@ def test_the_customer_who_causes_a_failure_is_refused_at_every_node_and_named(sh
     assert "opened" not in circuit_of(shop, "payment")
 
 
+@on_one_node
+@pytest.mark.parametrize("place", ["order", "receipt"])
+def test_a_burst_of_one_customer_loses_only_her_share_of_the_threads(shop, tmp_path, place):
+    people = People(tmp_path)
+    shop.start(SHORT_STEPS | people.settings | {"http.managementToken": people.token("manager", sub="boss")})
+    as_eve = {"Authorization": "Bearer " + people.token("customer", sub="eve")}
+    with concurrent.futures.ThreadPoolExecutor(THREADS_LOST_MAX) as her:
+        answers = list(her.map(lambda _: shop.leader().post("/orders", json={"place": place, "bug": "sleep_forever"}, headers=as_eve), range(THREADS_LOST_MAX)))
+    shop.dead_letters(sum(answer.status_code in (201, 500) for answer in answers))
+    assert threads_of(shop.leader())["lost"] in (3, 4)  # one may start between the first two losses
+    shop.wait_until_it_serves()
+
+
 def test_a_stuck_step_does_not_prevent_a_graceful_stop_and_its_message_is_kept(shop, hold):
     shop.start({"runtime.stepTimeoutMs": 4000})
     leader = shop.leader()

@@ -17,7 +17,7 @@ std::int64_t sender_quarantine::wall_ms() noexcept {
 void sender_quarantine::add(const offense& o) {
   if (!o.sender.has_budget()) return;
   const std::lock_guard lock(mutex_);
-  std::erase_if(offenses_, [&](const offense& old) { return old.has_returned && old.at_ms + first_term_ms <= o.at_ms; });
+  std::erase_if(offenses_, [&](const offense& old) { return o.at_ms - old.at_ms >= (old.has_returned ? first_term_ms : remembered_ms); });
   offenses_.push_back(o);
   has_offenses_ = true;
   update_own_terms();

@@ -22,6 +22,8 @@ class sender_quarantine {
  public:
   /// A term begins at the sender's last offense, and each further offense makes it four times as long.
   static constexpr std::int64_t first_term_ms = 60'000, term_ms_max = 86'400'000;
+  /// An older offense makes no term longer.
+  static constexpr std::int64_t remembered_ms = 2 * term_ms_max;
   /// Each further guest with an offense counts as an offense of their address.
   static constexpr std::size_t guests_per_address_max = 2;
 

@@ -22,6 +22,12 @@ TEST_CASE("sender quarantine: a term grows with each thread that the sender hold
   CHECK((all.refusal(eve, 2000) == minute && !all.bars(eve, paying, 2000)));
 }
 
+TEST_CASE("sender quarantine: an old offense is forgotten") {
+  sender_quarantine all;
+  for (const auto at_ms : {std::int64_t{0}, sender_quarantine::remembered_ms}) all.add({eve, paying, 1, at_ms});
+  CHECK(all.refusal(eve, sender_quarantine::remembered_ms) == minute);
+}
+
 TEST_CASE("sender quarantine: staff and unknown senders are never refused") {
   sender_quarantine all;
   for (const auto sender : {sender_id::staff("till"), sender_id{}}) {
