@@ -3,6 +3,13 @@
 //
 // Spawned by its partition supervisor, which sends it all messages except partners' replies. Loads its state row on its first message.
 // While a chain holds the aggregate, by an intent or by a decision that waits for its partners, other deliveries wait here.
+//
+// Each stage of a delivery has a file, entity_STAGE.cpp:
+//
+//   entity.cpp ──▶ faults ──▶ deciding ──▶ recording
+//                              ▲  ▲  └───▶ refusing
+//                              ▼  ▼
+//                        waiting  asking
 #pragma once
 
 #include <array>
@@ -118,10 +125,16 @@ class entity : public base_actor {
     bool slowed_has_waited = false;          // it returns to its place among those
     bool will_expire = false, is_published = false;
   };
-  struct synced {
+  // To itself
+  struct delay_ended {};
+  struct load_more {};  // the next step of a refold
+  struct look_at_deadlines {};
+  struct synced {  // also ends the wait for a thread
     std::shared_ptr<const sync_result> result;
     std::uint64_t decision = 0;  // the value of asks_ for an open decision; 0: for the slowed delivery
   };
+
+  static constexpr milliseconds look_again_within{100}, look_at_deadlines_every{50};
 
   enum class progress : std::uint8_t {
     done,
@@ -131,7 +144,7 @@ class entity : public base_actor {
 
   void on_abandoned(const std::string& report) override;
 
-  // One message at a time
+  // entity.cpp
   void receive(delivery_ptr d);
   void go_on();
   void show_progress();
@@ -139,20 +152,14 @@ class entity : public base_actor {
   void enter(delivery& d);
   bool load();
   void load_and_decide(delivery_ptr d);
+  void stash_delivery(delivery_ptr d);
+
+  // entity_faults.cpp
+  void resume_delayed();
   bool intercept_by_fault(delivery_ptr& d);
   bool misbehave_in_step(const fired_fault& f, delivery_ptr& d);
-  void stash_delivery(delivery_ptr d);
-  void resume_delayed();
-  std::uint64_t suspend(delivery_ptr d, decision_ptr so_far);
-  void await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far);
-  void await_thread(delivery_ptr d, decision_ptr so_far);
-  void on_synced(const synced& s);
-  void report_failure(delivery_ptr d, const std::string& error, handler_failed::cause is = handler_failed::cause::error);
-  void record_wait(const delivery& d);
-  void record_handled(const delivery& d, bool failed, std::string_view note = {});
-  void record_answered(const delivery& asker, const question& q, const ask_reply& r);
 
-  // Waiting for other chains
+  // entity_waiting.cpp
   void decide_or_wait(delivery_ptr d);
   void wait(delivery_ptr d);
   void serve_waiting();
@@ -162,34 +169,47 @@ class entity : public base_actor {
   void expire_waiting();
   bool has_lock();
 
-  // Deciding
+  // entity_deciding.cpp
+  std::uint64_t suspend(delivery_ptr d, decision_ptr so_far);
+  void await_thread(delivery_ptr d, decision_ptr so_far);
+  void await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far);
+  void on_synced(const synced& s);
   bool decide(delivery_ptr& d, decision_ptr so_far, bool has_turn);
+  bool is_obsolete(const delivery_ptr& d);
+  bool may_overlap(const delivery& d) const;
   progress try_to_decide(delivery_ptr& d, decision_ptr& so_far, bool has_turn);
   result<outcome> decide_first(const delivery& d, const given& inputs) const;
   progress act(delivery_ptr& d, decision_ptr& so_far, result<outcome>& decided, const lock_view& seen, timestamp at);
-  bool is_obsolete(const delivery_ptr& d);
-  bool may_overlap(const delivery& d) const;
 
-  // Asking partners
+  // entity_asking.cpp
   void send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far);
   void send_ask(delivery_ptr ask, bool keeps_number);
   void on_reply(ask_reply& r);
   void fail_decision(decision_ptr failed, const rejection& why);
   void repeat(delivery_ptr d, const open_decision& aborted);
 
-  // Recording, and what follows from it
+  // entity_recording.cpp
+  std::shared_ptr<storage::journal_record> make_record(const delivery& d, timestamp at) const;
   progress record(const delivery_ptr& d, const chain_ptr& of, outcome& o, value next, const lock_view& seen, timestamp at);
   progress reply(delivery& d, value answer);
+  void release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after);
+  bool wakes_pending_aggregate(const storage::journal_record& r) const;
+  void note_appended(delivery& d, const storage::record_ptr& written, std::uint64_t last_sequence);
+  storage::record_ptr consume(delivery& d, std::shared_ptr<storage::journal_record> r);
   void record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
-  void refuse(const delivery_ptr& d, rejection why);
+  void depend_on_own_records(delivery& d) const noexcept;
+
+  // entity_refusing.cpp
+  static handler_failed::cause cause_of(const std::exception& e, const delivery& d, bool has_asked);
+  void report_failure(delivery_ptr d, const std::string& error, handler_failed::cause is = handler_failed::cause::error);
   void store_dead_letter(delivery& d, const rejection& why);
   void answer_sender(delivery& d, const rejection_handler& handler, const rejection& why);
-  void depend_on_own_records(delivery& d) const noexcept;
-  bool wakes_pending_aggregate(const storage::journal_record& r) const;
-  storage::record_ptr consume(delivery& d, std::shared_ptr<storage::journal_record> r);
-  void note_appended(delivery& d, const storage::record_ptr& written, std::uint64_t last_sequence);
-  std::shared_ptr<storage::journal_record> make_record(const delivery& d, timestamp at) const;
-  void release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after);
+  void refuse(const delivery_ptr& d, rejection why);
+
+  // entity_spans.cpp
+  void record_wait(const delivery& d);
+  void record_handled(const delivery& d, bool failed, std::string_view note = {});
+  void record_answered(const delivery& asker, const question& q, const ask_reply& r);
 
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
   step_builder steps() const noexcept { return {shared_, declaration(), step_}; }

@@ -1,0 +1,38 @@
+// The spans of a delivery and its asks.
+#include "actors/entity/entity.hpp"
+
+namespace crema::actors {
+
+// A delivery returned by a failed predecessor already has its wait span.
+void entity::record_wait(const delivery& d) {
+  if (d.attempts > 0 || d.returns > 0) return;
+  auto own = d.trace;
+  own.span_id = {};
+  shared_.spans.record({"wait", command_name(d.payload), declaration().index, who_.id, own, d.trace.span_id, d.sent_us, began_us_});
+}
+
+void entity::record_handled(const delivery& d, bool failed, std::string_view note) {
+  shared_.spans.record({"handle",
+                        command_name(d.payload),
+                        declaration().index,
+                        who_.id,
+                        own_span_,
+                        d.trace.span_id,
+                        began_us_,
+                        0,
+                        failed,
+                        note,
+                        {},
+                        d.marked});
+}
+
+void entity::record_answered(const delivery& asker, const question& q, const ask_reply& r) {
+  auto own = asker.trace;
+  own.span_id = q.span_id;
+  const bool failed = r.refused && is_operational_error(r.refused->kind);
+  if (failed) shared_.spans.mark(mark_kind::refusal, q.what, {q.context, q.id, {}}, own, r.refused->detail);
+  const auto note = r.refused ? name_of(r.refused->kind) : std::string_view();
+  shared_.spans.record({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note, {}, r.marked});
+}
+
+}  // namespace crema::actors
