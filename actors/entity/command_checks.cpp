@@ -54,14 +54,17 @@ rejection command_checks::not_found() const {
 
 std::optional<rejection> command_checks::objection(const delivery& d, const outcome& o) const {
   if (!d.is<delivery::request>()) {  // a later create would get this number
+    const auto has_effect = [&] { return !o.events.empty() || !o.asks.empty() || o.has_effects(); };
     // A parent may allocate in another shard, so only a child's creation, or its own timers and calls, prove its number.
-    const auto proves_child = [&] {
-      const bool is_own = d.from.id == id_ && (d.from.context == context_.index || shared_.system.contexts[d.from.context].service);
-      return is_own || context_.creates_child(d.payload.type());
-    };
-    const bool is_unallocated = state_.version == 0 && context_.allocates_numbers() &&
-                                (id_ > shared_.contexts[context_.index].last_id || (context_.parent && !proves_child()));
-    return is_unallocated && (!o.events.empty() || !o.asks.empty() || o.has_effects()) ? std::optional(not_found()) : std::nullopt;
+    if (context_.parent && (d.from.id != id_ || (d.from.context != context_.index && !shared_.system.contexts[d.from.context].service))) {
+      const bool creates = context_.creates_child(d.payload.type());
+      if (creates && state_.version > 0)
+        return rejection::conflict("The number " + std::to_string(id_) + " of a new " + context_.resource->singular +
+                                   " is already in use.");
+      if (!creates && state_.version == 0 && has_effect()) return not_found();
+    }
+    const bool is_unallocated = state_.version == 0 && id_ > shared_.contexts[context_.index].last_id && context_.allocates_numbers();
+    return is_unallocated && has_effect() ? std::optional(not_found()) : std::nullopt;
   }
   if (d.as<delivery::request>().creates) return std::nullopt;
   if (std::ranges::count(context_.keyed_commands, &d.payload.type()) > 0 && steps_.run([&] { return context_.key_of(d.payload); }) != key_)

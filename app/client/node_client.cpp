@@ -253,8 +253,10 @@ void node_client::ask(const node_link::ports& node, const job_ptr& j, std::optio
       traces->record(std::move(span));
     }
     if (a.refused) return self->finish(number, std::move(*a.refused));
-    auto& [id, version, row, created] = a.resource;
-    self->finish(number, detail::client_port::rows{{std::move(row), id, version, a.replayed, std::move(a.children)}});
+    auto rows = versioned({std::move(a.resource)});
+    rows.front().is_replayed = a.replayed;
+    rows.front().children = std::move(a.children);
+    self->finish(number, std::move(rows));
   });
 }
 

@@ -91,6 +91,17 @@ TEST_CASE("children: given a message to a number that no parent has allocated, t
   CHECK(all.rows_in(storage::table::deadletters) == 1);
 }
 
+TEST_CASE("children: given a number that is in use, then the creation becomes a dead letter and changes nothing") {
+  testing::stepped_node n(with_walk_ins(), {.choose_number = [](const auto&) { return 1U; }});
+  n.run_until_idle();
+  n.ask("visit", {}, walk_in{"Cy"});
+  n.ask("member", {}, join{"Ann", 1});
+  n.ask("member", 1, check_in{});
+  n.advance(20ms);
+  CHECK(n.row<visit>("visit", 1)->member_id == 0);
+  CHECK(n.rows_in(storage::table::deadletters) == 1);
+}
+
 TEST_CASE("children: given restores into other numbers of shards, then old, pending and new ones are beside their parents") {
   testing::stepped_shards all(declaration(), {}, 1);
   for (const auto* const who : {"Ann", "Bob", "Cy", "Dee", "Eve"}) all[0].ask("member", {}, join{who, 1});

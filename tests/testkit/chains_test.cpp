@@ -1,6 +1,8 @@
 // The simulation checks that chains are transactions, in every layout, and finds what breaks that without an invariant.
+#include <array>
 #include <catch2/catch.hpp>
 
+#include <crema/system_builder.hpp>
 #include <crema/testing/simulation.hpp>
 #include "config/text_formats.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -13,6 +15,39 @@ namespace crema::bank::chains_test {
 
 using namespace crema::testing;
 using Catch::Contains;
+
+// A timer of each round asks three counters at once.
+struct label {
+  std::string label;
+  static field_list fields() { return {field<&label::label>("label")}; }
+};
+struct counter : state<"counter", label> {};
+struct add_one : command<"add_one", label> {};
+struct added : event<"Added", label> {};
+struct round : state<"round", label> {};
+struct begin_round : command<"begin_round", label> {};
+struct end_round : command<"end_round"> {};
+struct round_began : event<"RoundBegan", label> {};
+
+result<outcome> decide(const counter&, const add_one& c, const given&) { return record_event<added>(c); }
+result<outcome> decide(const round&, const begin_round& c, const given&) {
+  return record_event<round_began>(c).then_after(std::chrono::seconds(1), end_round{});
+}
+result<outcome> decide(const round&, const end_round&, const given& g) {
+  if (!g.replies.empty()) return nothing();
+  return ask_each(std::array{"a", "b", "c"}, [&](const char* name) { return ask<add_one>(label{name + std::to_string(g.id)}); });
+}
+
+system_declaration declare_rounds() {
+  system_builder s("rounds");
+  s.context<counter>("counter", "counter", "counters").handles<add_one>().records<added>().keyed_by<add_one>(&label::label);
+  s.context<round>("round", "round", "rounds")
+      .handles<begin_round, end_round>()
+      .records<round_began>()
+      .asks<add_one>()
+      .on_create<begin_round>();
+  return std::move(s).build();
+}
 
 namespace {
 
@@ -68,6 +103,10 @@ TEST_CASE("chains: given accounts that pay each other in a cluster, then no mone
 
 TEST_CASE("chains: given accounts, transfers and fees in microservices, then the chains are serializable") {
   CHECK_THAT(violations_of({.shards = 2, .splits = true}, 10), Catch::Equals(""));
+}
+
+TEST_CASE("chains: given a timer that asks three aggregates at once, then it ends with any limits that a seed chooses") {
+  CHECK_NOTHROW(simulation(declare_rounds).seeds(20).run());
 }
 
 TEST_CASE("chains: given a false promise of overlap, then the simulation finds it") {
