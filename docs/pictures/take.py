@@ -144,15 +144,12 @@ def new_node(system, settings):
 @contextlib.contextmanager
 def without_a_barista():
     with tempfile.TemporaryDirectory() as directory:
-        system = Microservices(directory, settings={"cluster.startCommand": "./run.sh --services --only {node}"}).start()
-        try:
+        with Microservices(directory, settings={"cluster.startCommand": "./run.sh --services --only {node}"}).start() as system:
             system.nodes["drink"].kill9()
             wait_until(system.down, 30, "drink is missed")
             for product in PRODUCTS:
                 place(system.gateway, product=product)
             yield system
-        finally:
-            system.end()
 
 
 def main():

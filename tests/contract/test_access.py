@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import functools
 import http.server
 import json
 import re
@@ -15,6 +16,7 @@ import pytest
 import requests
 
 from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, id_of, order_body, run, total, wait_until
+from people import make_token
 from restarts import SOCKET_PARENT
 from samples import SYSTEMS as SAMPLES
 
@@ -30,12 +32,7 @@ def secrets(tmp_path_factory):
 
 @pytest.fixture
 def token(secrets):
-    def make(*roles, directory=secrets, **claims):
-        told = run("token", directory, *[word for role in roles for word in ("--role", role)],
-                   *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
-        assert told.returncode == 0, told.stderr
-        return told.stdout.strip()
-    return make
+    return functools.partial(make_token, secrets)
 
 
 class Caller:
@@ -361,7 +358,7 @@ def test_forged_old_and_foreign_tokens_do_not_count(serve, token, secrets, tmp_p
         "none, with the signature": f"{part({'alg': 'none'})}.{claims}.{signature}",
         "the public key as a secret": f"{part({'alg': 'HS256'})}.{claims}.{part(mac)}",
         "an unknown key's name": f"{part({'alg': 'ES256', 'kid': '../../etc/passwd'})}.{claims}.{signature}",
-        "another authority's": token("manager", directory=tmp_path / "theirs"),
+        "another authority's": make_token(tmp_path / "theirs", "manager"),
         "another issuer": token("manager", iss="theirs"),
         "another audience": token("manager", aud="theirs"),
         "no time": token("manager", exp="soon"),
@@ -419,7 +416,7 @@ def issuer_of(served):
 
 
 def test_a_token_with_an_unknown_key_id_waits_for_the_issuers_keys_at_a_limited_rate(make_node, token, tmp_path):
-    new = token("manager", directory=tmp_path / "keys")
+    new = make_token(tmp_path / "keys", "manager")
     key, = json.loads((tmp_path / "keys/tokens.json").read_text())["keys"]
     served = {"body": json.dumps({"keys": [key | {"kid": "old"}]}).encode(), "asked": 0}
     with issuer_of(served) as issuer:
@@ -435,7 +432,7 @@ def test_a_token_with_an_unknown_key_id_waits_for_the_issuers_keys_at_a_limited_
 def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
     """The issuer rotates its keys, returns garbage, and goes down. The node is restarted meanwhile."""
     ours, next_ones = tmp_path / "ours", tmp_path / "next"
-    old, new = token("manager", directory=ours), token("manager", directory=next_ones)
+    old, new = make_token(ours, "manager"), make_token(next_ones, "manager")
     served = {"body": (ours / "tokens.json").read_bytes(), "asked": 0}
     with issuer_of(served) as issuer:
         node = make_node({"security.keysUrl": f"http://127.0.0.1:{issuer.server_port}/keys", "security.keysRefreshSeconds": 1})
@@ -543,7 +540,7 @@ def test_a_machine_comes_with_a_key_until_it_is_replaced(make_node, tmp_path):
 
 def test_a_key_ends_though_another_file_is_wrong(make_node, token, tmp_path):
     machines, keys = tmp_path / "machines.json", tmp_path / "tokens.json"
-    token("nobody", directory=tmp_path)
+    make_token(tmp_path, "nobody")
     key = run("key", machines, "till-3", "--role", "barista").stdout.strip()
     node = make_node({"security.machinesFile": machines, "security.keysFile": keys})
     assert Caller(node, key).get("/drinks").status_code == 200

@@ -34,11 +34,6 @@ def histories_in(directory):
     return [path for path in directory.iterdir() if path.is_dir()]
 
 
-def refusal_of(node):
-    assert node.launch().wait_for_exit() == 1
-    return node.tail()
-
-
 @pytest.mark.parametrize("shards", [1, 3])
 def test_an_empty_node_restores_its_backup_when_it_starts(make_node, directory, shards):
     node, orders = make_node({"backup.url": directory, "cluster.shards": shards}), set()
@@ -67,7 +62,7 @@ def test_idle_shards_do_not_make_a_backup_look_older_than_it_is(make_node, direc
 
 
 def test_an_empty_node_does_not_start_without_its_store(make_node, directory):
-    said = refusal_of(make_node({"backup.url": directory / "unmounted"}, started=False))
+    said = make_node({"backup.url": directory / "unmounted"}, started=False).refusal()
     assert "create or mount it" in said and "backup.autoRestore=false" in said
 
 
@@ -145,7 +140,7 @@ def test_two_nodes_at_one_place_keep_their_backups_apart(make_node, directory, r
         await_backup(node)
     assert "several histories" in run("restore", directory, "--dry-run").stderr
     assert sorted(len(restored_orders(history)) for history in histories_in(directory)) == [1, 2]
-    assert "several histories" in refusal_of(make_node({"backup.url": directory}, started=False))
+    assert "several histories" in make_node({"backup.url": directory}, started=False).refusal()
 
 
 def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node, directory, restored_orders):
@@ -188,8 +183,7 @@ def test_an_erasure_makes_no_gap_and_every_restore_forgets(make_node, directory,
 
 
 def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, restored_orders):
-    cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, "backup.url": directory})
-    try:
+    with Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, "backup.url": directory}) as cluster:
         n1, n2, _ = cluster.start().nodes.values()
         orders = {place_with_key(n2, f"010{n:08}") for n in range(6)}
         for node in cluster.running():
@@ -199,8 +193,6 @@ def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, res
         nothing_under_way(n2)
         for node in cluster.running():
             await_backup(node)
-    finally:
-        cluster.end()
     assert restored_orders(directory, "--shards", 1) == orders
 
 

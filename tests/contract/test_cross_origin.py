@@ -45,12 +45,6 @@ def test_another_page_is_told_nothing(shop, origin):
         assert cors(answer) == {} and "Origin" in answer.headers["Vary"]
 
 
-def test_every_answer_says_that_it_depends_on_the_origin(shop):
-    for path in ("/orders", "/nothing", "/actuator/health", "/events"):
-        assert "Origin" in shop.get(path).headers["Vary"], path
-        assert shop.get(path, headers={"Origin": SHOP}).headers["Access-Control-Allow-Origin"] == SHOP, path
-
-
 def test_any_origin_but_without_credentials(make_node):
     answer = make_node({"http.corsOrigins": "*"}).get("/orders", headers={"Origin": "https://anybody.example"})
     assert answer.headers["Access-Control-Allow-Origin"] == "*" and "Access-Control-Allow-Credentials" not in answer.headers

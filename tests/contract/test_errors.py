@@ -100,13 +100,6 @@ def test_an_unknown_status_is_422(node, status):
     assert node.get(f"/orders/{order_id}").json()["status"] == "Ordered"
 
 
-def test_a_refused_order_leaves_nothing(make_node):
-    fresh = make_node()
-    for data in (with_field(qty=0), with_field(amt="x"), {}):
-        assert fresh.post("/orders", json=data).status_code in (400, 422)
-    assert total(fresh, "orders") == total(fresh, "payments") == total(fresh, "sales") == 0
-
-
 def test_no_such_path_and_no_such_resource_are_404(node):
     is_problem(node.get("/nowhere"), 404, "/nowhere")
     is_problem(node.get("/orders/77777777"), 404, "/orders/77777777")

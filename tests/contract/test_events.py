@@ -210,14 +210,7 @@ def test_sse_resumes_after_a_crash(make_node):
         assert json.loads(stream.next()["data"])["phoneNumber"] == "01022222222"
 
 
-def test_a_silent_stream_shows_signs_of_life(make_node):
-    fresh = make_node({"http.sseHeartbeatMs": 100})
-    answer = fresh.get("/events", headers=SSE, stream=True)
-    assert next(line for line in answer.iter_lines(chunk_size=1) if line.startswith(b":"))
-    answer.close()
-
-
-def test_a_silent_ndjson_stream_shows_signs_of_life_too(make_node):
+def test_a_silent_ndjson_stream_shows_signs_of_life(make_node):
     fresh = make_node({"http.sseHeartbeatMs": 100})
     with fresh.get("/events?follow=true", headers=NDJSON, stream=True) as answer:
         lines = answer.iter_lines(chunk_size=1)

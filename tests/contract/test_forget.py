@@ -138,8 +138,7 @@ def test_a_restore_of_an_older_backup_forgets_him_again(with_orders, tmp_path):
 
 
 def test_a_cluster_loses_its_leader_in_the_middle_and_waits_for_its_files(tmp_path):
-    cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, **SMALL_FILES})
-    try:
+    with Cluster(tmp_path / "cluster", settings={"cluster.shards": 3, **SMALL_FILES}) as cluster:
         cluster.start()
         leader, (follower, _) = cluster.leader_and_followers()
         for phone in (HIS, HIS, OTHERS, *(f"010{n:08}" for n in range(4))):
@@ -155,8 +154,6 @@ def test_a_cluster_loses_its_leader_in_the_middle_and_waits_for_its_files(tmp_pa
         assert [files_with(node.data, HIS_DIGITS) for node in cluster.running()] == [set()] * 3
         assert not answers_with(leader, HIS_DIGITS)
         books_balance(follower)
-    finally:
-        cluster.end()
     verify(leader.data)
     assert run("restore", tmp_path / "backup", "--data", tmp_path / "restored").returncode == 0
     assert not files_with(tmp_path / "restored", HIS_DIGITS)

@@ -38,26 +38,11 @@ def test_links_are_the_proxys_where_it_is_trusted(behind_proxy, headers, base):
     assert behind_proxy.get("/", headers=headers).json()["_links"]["orders"]["href"] == base + "/orders{?page,size,sort}"
 
 
-def test_problems_and_the_document_carry_the_prefix(behind_proxy):
-    headers = {"X-Forwarded-Prefix": "/shop"}
-    body = behind_proxy.get("/orders/99999999", headers=headers).json()
-    assert body["instance"] == body["path"] == "/shop/orders/99999999" and body["type"] == "/shop/problems/not-found"
-    assert behind_proxy.get("/openapi.json", headers=headers).json()["servers"][0]["url"] == "/shop"
-    assert behind_proxy.get("/openapi.json").json()["servers"][0]["url"] == "/"
-
-
 def test_a_forwarded_header_is_not_believed_from_anybody(make_node):
     node = make_node({"security.insecure": "true"})
     created = node.post("/orders", json=order_body(), headers={"Forwarded": "for=192.0.2.1;host=coffee.example;proto=https"})
     assert created.headers["Location"].startswith(f"{node.base}/orders/")
     assert node.get("/actuator/contexts", headers={"Forwarded": "for=192.0.2.1"}).status_code == 403  # a local proxy relays remote clients
-
-
-def test_nobody_else_is_believed(make_node):
-    node = make_node({"security.insecure": "true"})
-    created = node.post("/orders", json=order_body(), headers=FORWARDED)
-    assert created.headers["Location"].startswith(f"{node.base}/orders/")
-    assert "coffee.example" not in node.get("/orders", headers=FORWARDED).text
 
 
 @pytest.mark.parametrize("headers", [

@@ -1,12 +1,9 @@
 """Every operation that can reuse an offset or a number starts a new history, and every read API reports it."""
 
-import json
 import shutil
 
-import pytest
-
-from cluster import Cluster, an_order_in_each_shard, back_up
-from crema import nothing_under_way, place, run, set_status, wait_until
+from cluster import Cluster, an_order_in_each_shard, back_up, read_as_a_group
+from crema import nothing_under_way, place, run, set_status
 
 
 def end_of(node):
@@ -15,15 +12,6 @@ def end_of(node):
 
 def assert_is_lost(node, place_before):
     assert node.get("/events", params={"from": place_before.split("-")[0] + "-1"}).status_code == 410
-
-
-def read_as_a_group(node):
-    """The phone numbers of the orders that the group has not consumed yet."""
-    phones = []
-    while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), 30, "a batch")).headers.get("Crema-Receipt"):
-        phones += [json.loads(line)["phoneNumber"] for line in batch.text.splitlines()]
-        assert node.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt}).status_code == 204
-    return sorted(phones)
 
 
 def test_a_restored_backup_has_a_history_of_its_own(make_node, tmp_path):

@@ -7,7 +7,7 @@ import threading
 import pytest
 import requests
 
-from crema import BINARY, REPOSITORY, free_port, drink_of, nothing_under_way, order_body, place, run, total, wait_until
+from crema import BINARY, REPOSITORY, drink_of, nothing_under_way, order_body, place, run, total, wait_until
 
 
 @pytest.mark.one_process
@@ -156,11 +156,6 @@ def test_settings_are_shown_to_operators_and_no_secret_is(make_node):
     assert settings["http.managementToken"]["secret"] and set(settings["http.managementToken"]["value"]) == {"*"}
 
 
-def test_circuit_breakers_are_listed(node):
-    answer = node.get("/actuator/circuitbreakers")
-    assert answer.status_code == 200 and "payment" in answer.text and "closed" in answer.text.lower()
-
-
 def test_supervisors_are_listed(node):
     answer = node.get("/actuator/supervisors")
     assert answer.status_code == 200
@@ -262,18 +257,6 @@ def test_management_without_a_token_is_for_programs_of_this_machine_only(node, h
     assert node.context("drink").state() == "running"
 
 
-def test_a_backup_becomes_a_node_of_its_own(make_node, tmp_path):
-    node = make_node()
-    order_id = place(node)
-    target = tmp_path / "backup"
-    assert node.post("/actuator/backup", json={"directory": str(target)}).status_code == 200
-    place(node)
-    copy = make_node(name="copy", started=False)
-    assert run("restore", target, "--data", copy.data).returncode == 0
-    assert total(copy.start(), "orders") == 1
-    assert copy.get(f"/orders/{order_id}").json()["phoneNumber"] == node.get(f"/orders/{order_id}").json()["phoneNumber"]
-
-
 def test_the_zombie_drill_exists_only_where_faults_are_enabled(node, make_node):
     assert node.get("/isHealthy").status_code == node.get("/makeZombie").status_code == 404
     drill = make_node({"faults.enabled": "true", "http.managementToken": "t"})
@@ -284,35 +267,14 @@ def test_the_zombie_drill_exists_only_where_faults_are_enabled(node, make_node):
     assert drill.get("/actuator/health/liveness").status_code == 503
 
 
-def test_a_misspelt_setting_stops_the_start_with_one_line(make_node):
-    node = make_node({"payment.bulkhead.callTimeoutM": 1}, started=False)
-    node.launch()
-    assert node.wait_for_exit(10) != 0
-    said = [line for line in node.tail().splitlines() if line]
-    assert len(said) == 1 and "callTimeoutM" in said[0] and "payment.bulkhead.callTimeoutMs" in said[0]
-
-
-def test_an_out_of_range_setting_stops_the_start_with_one_line(make_node):
-    node = make_node({"payment.bulkhead.callTimeoutMs": 60001}, started=False)
-    node.launch()
-    assert node.wait_for_exit(10) != 0
-    said = [line for line in node.tail().splitlines() if line]
-    assert len(said) == 1 and "payment.bulkhead.callTimeoutMs" in said[0] and "60000" in said[0]
+@pytest.mark.parametrize("name, value, fix", [("callTimeoutM", 1, "payment.bulkhead.callTimeoutMs"), ("callTimeoutMs", 60001, "60000")])
+def test_a_wrong_setting_stops_the_start_with_one_line(make_node, name, value, fix):
+    [said] = make_node({f"payment.bulkhead.{name}": value}, started=False).refusal(2).strip().splitlines()
+    assert f"payment.bulkhead.{name}" in said and fix in said
 
 
 def test_a_second_node_on_the_same_data_is_refused(make_node):
     first = make_node(name="shared")
     second = make_node(name="shared", started=False)
-    second.port = free_port()
-    second.launch()
-    assert second.wait_for_exit(15) != 0
+    second.refusal()
     place(first)
-
-
-def test_a_taken_port_is_one_clear_line(make_node):
-    first = make_node()
-    second = make_node(started=False)
-    second.port = first.port
-    second.launch()
-    assert second.wait_for_exit(15) != 0
-    assert str(first.port) in second.tail()

@@ -29,8 +29,7 @@ def test_every_node_records_the_sender_and_shows_it_only_to_managers(tmp_path):
     manager_token = people.token("manager")
     manager, kim = bearer(manager_token), bearer(people.token("customer", phoneNumber=PHONE, sub="kim"))
     barista = bearer(run("key", tmp_path / "machines.json", "till-3", "--role", "barista").stdout.strip())
-    cluster = Cluster(tmp_path, settings={**people.settings, "security.machinesFile": tmp_path / "machines.json", "http.managementToken": "t"})
-    try:
+    with Cluster(tmp_path, settings={**people.settings, "security.machinesFile": tmp_path / "machines.json", "http.managementToken": "t"}) as cluster:
         for name, node in cluster.start().nodes.items():
             placed = answered(lambda: node.post("/orders", json=order_body(PHONE), headers=kim | {"Idempotency-Key": name}))
             number = id_of(placed.headers["Location"])
@@ -49,8 +48,6 @@ def test_every_node_records_the_sender_and_shows_it_only_to_managers(tmp_path):
             of_drink = node.get(f"/drinks/{number}/trace?hidden=,", headers=barista)
             assert of_drink.ok and "PaymentApproved" not in of_drink.text
         assert ", by user kim (customer)\n" in run("trace", f"order/{number}", "--url", node.base, "--token", manager_token).stdout
-    finally:
-        cluster.end()
 
 
 @pytest.mark.parametrize("headers,setting,value", [({"Host": "other.example"}, "security.allowedHosts", ".example"),

@@ -47,9 +47,8 @@ def test_an_address_that_is_taken_is_refused_with_what_to_do(make_node):
     node = make_node()
     second = make_node(name="second", started=False)
     second.port = node.port
-    second.launch()
-    assert second.wait_for_exit() == 1
-    assert "Address already in use; choose another address with --listen" in second.tail()
+    said = second.refusal()
+    assert "Address already in use; choose another address with --listen" in said and str(node.port) in said
 
 
 def test_the_limit_of_a_files_size_is_an_error_with_words(make_node):
@@ -130,19 +129,14 @@ def test_the_access_log_does_not_say_whom_somebody_has_searched(make_node):
 
 @pytest.mark.parametrize("settings", [{"http.managementToken": ""}, {"http.managementToken": " "}])
 def test_an_empty_secret_stops_the_start_with_one_line(make_node, settings):
-    node = make_node(settings, started=False)
-    node.launch()
-    assert node.wait_for_exit(10) == 2
-    said = node.tail().splitlines()
+    said = make_node(settings, started=False).refusal(2).splitlines()
     assert len(said) == 1 and "http.managementToken" in said[0]
 
 
 def test_an_empty_secret_file_stops_the_start_with_one_line(make_node, tmp_path):
     (tmp_path / "token").write_text("\n")
     node = make_node({"http.managementTokenFile": tmp_path / "token"}, started=False)
-    node.launch()
-    assert node.wait_for_exit(10) == 2
-    assert "is empty" in node.tail()
+    assert "is empty" in node.refusal(2)
 
 
 def test_told_to_stop_a_node_says_so_to_its_probes_before_the_door_closes(make_node):

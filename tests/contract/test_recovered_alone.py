@@ -1,20 +1,9 @@
 """Nodes that keep running follow a shard that was recovered alone."""
 
-import json
-
-from cluster import Cluster, answered, place_with_key
+from cluster import Cluster, answered, place_with_key, read_as_a_group
 from crema import await_backup, nothing_under_way, run, total, wait_until
 from lost_changes import losing_changes
 from microservices import Microservices
-
-
-def consume(node):
-    """The phone numbers of the orders that the group has not consumed yet."""
-    phones = []
-    while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), 30, "a batch")).headers.get("Crema-Receipt"):
-        phones += [json.loads(line)["phoneNumber"] for line in batch.text.splitlines()]
-        assert answered(lambda: node.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt})).status_code == 204
-    return sorted(phones)
 
 
 def place_all(node, first, count):
@@ -37,12 +26,12 @@ def test_a_group_misses_no_new_event_and_etags_change(tmp_path, request):
     with losing_changes(order):
         services.wait_until_whole()
         lost = place_all(gateway, 100, 10)
-        assert set(lost) < set(consume(gateway))
+        assert set(lost) < set(read_as_a_group(gateway))
         before = history_in_tag(gateway, kept)
     order.start()
     services.wait_until_whole()
     new = place_all(gateway, 200, 20)
-    assert consume(gateway) == new
+    assert read_as_a_group(gateway) == new
     assert [group["lag"] for group in answered(lambda: gateway.get("/actuator/groups")).json()] == [0]
     assert history_in_tag(gateway, kept) == history_in_tag(order, kept) != before
 

@@ -234,16 +234,13 @@ def test_orderinfos_are_read_from_the_drinks(node, phone):
 
 
 def test_orderinfos_are_read_from_the_drinks_of_other_nodes(tmp_path):
-    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1})
-    try:
+    with Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1}) as cluster:
         nodes = list(cluster.start().nodes.values())
         number = place(nodes[0], "01012345678")
         for node in nodes:
             found = wait_until(lambda: by_order(node, "orderinfos", number), what="orderinfos")
             assert found == [node.get(f"/orderinfos/{number}").json()] == embedded(node.get("/orderinfos?status=PaymentApproved"), "orderinfos")
             assert (found[0]["qty"], found[0]["status"]) == (2, "PaymentApproved")
-    finally:
-        cluster.end()
 
 
 def test_mypages_by_phone_number_is_a_plain_array_oldest_first_with_pages_going_back(node, phone):

@@ -1,12 +1,14 @@
 """/session: browser sign-in with a token, and protection of the cookie against misuse."""
 
+import functools
 import json
 
 import pytest
 import requests
 
 from browser import Browser
-from crema import ANSWER_DEADLINE_S, order_body, run, wait_until
+from crema import ANSWER_DEADLINE_S, order_body, run
+from people import make_token
 
 MINE = "01011111111"
 NOBODY = {"asks": True, "signedIn": False, "issuer": False}
@@ -19,12 +21,7 @@ def secrets(tmp_path_factory):
 
 @pytest.fixture
 def token(secrets):
-    def make(*roles, **claims):
-        told = run("token", secrets, *[word for role in roles for word in ("--role", role)],
-                   *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
-        assert told.returncode == 0, told.stderr
-        return told.stdout.strip()
-    return make
+    return functools.partial(make_token, secrets)
 
 
 @pytest.fixture

@@ -126,8 +126,7 @@ def test_spans_reach_the_collector_also_one_that_is_busy_first(make_node, make_c
 
 def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collector):
     collector = make_collector([200])
-    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "trace.samplePercent": 0, "trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20})
-    try:
+    with Cluster(tmp_path, settings={"cluster.shards": 3, "trace.samplePercent": 0, "trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20}) as cluster:
         nodes = list(cluster.start().nodes.values())
         wait_until(lambda: [shards_led(node) for node in nodes] == [{0}, {1}, {2}], 60, "each node leads its shard", pause_s=0.2)
         shard = id_of(answered(lambda: nodes[0].post("/orders", json=order_body())).headers["Location"]) % 3
@@ -149,8 +148,6 @@ def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collecto
         assert ask["crema.node"] == ask["service.instance.id"] == cluster.name_of(leader) and ask["crema.shard"] == str(shard)
         unknown = run("trace", TRACE, "--url", third.base)
         assert unknown.returncode == 1 and "trace.samplePercent" in unknown.stderr
-    finally:
-        cluster.end()
 
 
 def test_microservices_are_services_of_their_own_and_a_tree_has_the_marks_of_all(tmp_path, make_collector):

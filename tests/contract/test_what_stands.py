@@ -7,34 +7,23 @@ import time
 import jsonschema
 import requests
 
-from crema import all_events, nothing_under_way, order_body, run, total, wait_until
+from crema import all_events, dead_letters, inject, nothing_under_way, order_body, run, total, wait_until
 from pending_order import ORDER, STOCK, holds, pending_order, stock
 from pending_order import SETTINGS as PATIENT
 
-TOKEN = {"Authorization": "Bearer drill", "Content-Type": "application/json"}
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill"}
-
-
-def add(node, **fields):
-    answer = node.post("/actuator/faults", json=fields, headers=TOKEN)
-    assert answer.status_code == 201, answer.text
-    return f"/actuator/faults/{answer.json()['id']}"
-
-
-def letters(node):
-    return node.get("/actuator/deadletters", headers=TOKEN).json()
 
 
 def test_a_dead_ask_is_not_sent_again(make_node):
     node = make_node(SETTINGS)
-    add(node, target="payment", kind="throw", count=5)
+    inject(node, target="payment", kind="throw", count=5)
     key = {"Idempotency-Key": "one order"}
     body = order_body(phone="01012345678", amt=1000)
     assert node.post("/orders", json=body, headers=key).status_code == 500
     assert node.post("/orders", json=body, headers=key).status_code == 201
     nothing_under_way(node)
     before = [(e["eventType"], e["id"]) for e in all_events(node)]
-    ask = next(letter for letter in letters(node) if letter["kind"] == "ask")
+    ask = next(letter for letter in dead_letters(node) if letter["kind"] == "ask")
     assert ask["state"] == "given up" and ask["message"] == "approve_payment"
     told = run("deadletters", "replay", ask["id"], "--url", node.base, "--token", "drill")
     assert told.returncode == 1 and "it is an ask" in told.stdout
@@ -45,20 +34,20 @@ def test_a_dead_ask_is_not_sent_again(make_node):
 
 def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
     node = make_node(SETTINGS)
-    add(node, target="order", kind="throw", count=10)
+    inject(node, target="order", kind="throw", count=10)
     body = order_body()
     for headers in ({"Idempotency-Key": "mine"}, {}):
         assert node.post("/orders", json=body, headers=headers).status_code == 500
-    wait_until(lambda: len(letters(node)) >= 2, what="both dead letters")
-    by_state = {letter["state"]: letter["id"] for letter in letters(node)}
-    outcome = node.post("/actuator/deadletters/replay?kind=request", headers=TOKEN).json()
+    wait_until(lambda: len(dead_letters(node)) >= 2, what="both dead letters")
+    by_state = {letter["state"]: letter["id"] for letter in dead_letters(node)}
+    outcome = node.post("/actuator/deadletters/replay?kind=request", headers=node.as_manager).json()
     jsonschema.validate(outcome, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/backlogOutcome"})
     replayed, refused = outcome["entries"]
     assert replayed == {"id": str(by_state["replayable"]), "message": "place_order", "to": "order/1", "outcome": "done"}
     assert refused["outcome"] == "skipped" and "Idempotency-Key" in refused["reason"]
     again = node.post("/orders", json=body, headers={"Idempotency-Key": "mine"})
     assert again.status_code == 201
-    wait_until(lambda: [letter["state"] for letter in letters(node)] == ["given up"], what="the removal of the replayed letter")
+    wait_until(lambda: [letter["state"] for letter in dead_letters(node)] == ["given up"], what="the removal of the replayed letter")
     assert total(node, "orders") == 1
 
 
@@ -66,7 +55,7 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
     node = make_node(SETTINGS, system="breakfast")
     assert node.post("/customers", json={"name": "Kim"}).status_code == 201
     assert node.post("/foodCatalogs", json={"name": "egg", "stock": 1, "price": 1000}).status_code == 201
-    add(node, target="journal", kind="slow", delayMinMs=3000, delayMaxMs=3000)
+    inject(node, target="journal", kind="slow", delayMinMs=3000, delayMaxMs=3000)
     one = {"qty": 1, "foodcaltalogid": 1, "customerid": 1}
     told = []
 
@@ -102,7 +91,7 @@ def test_a_pending_step_is_not_seen_and_a_command_that_waits_for_it_is_shown(mak
         jsonschema.validate(hold, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/hold"})
         assert (hold["aggregate"], hold["root"], hold["state"], hold["waiting"]) == ("foodCatalog/1", "order/1", "chain in progress", 1)
         assert "foodCatalog/1 held by order/1; 1 message waits" in run("holds", "--url", node.base, "--token", "drill").stdout
-        actor, = node.get("/actuator/actors?aggregate=foodCatalog/1", headers=TOKEN).json()["actors"]
+        actor, = node.get("/actuator/actors?aggregate=foodCatalog/1", headers=node.as_manager).json()["actors"]
         assert (actor["state"], actor["heldBy"]) == ("waiting", "order/1")
     assert order.answer.result().status_code == 201 and restocked.result().status_code == 200
     assert [e["stock"] for e in all_events(node, context="foodCatalog")] == [STOCK, STOCK - ORDER["qty"], 50]
@@ -129,4 +118,4 @@ def test_a_chain_whose_root_is_stopped_leaves_nothing(make_node):
         assert order.answer.result().status_code == 503 and order.answer.result().json()["outcome"] == "not-done"
         assert holds(node) == [] and counted(node, "crema_steps_dropped_total") == 1
     node.restart()  # a graceful stop completes the work in flight
-    assert all_events(node) == before and stock(node) == STOCK and letters(node) == []
+    assert all_events(node) == before and stock(node) == STOCK and dead_letters(node) == []

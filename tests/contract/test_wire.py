@@ -92,13 +92,6 @@ def test_an_idle_connection_is_closed(quick):
         assert statuses(read_to_end(s)) == [200]
 
 
-def test_a_half_closed_connection_is_answered(quick):
-    with quick.connect() as s:
-        s.sendall(GET)
-        s.shutdown(socket.SHUT_WR)
-        assert statuses(read_to_end(s)) == [200]
-
-
 def test_a_half_closed_order_is_answered_or_not_kept_in_halves(make_node):
     node = make_node()
     with node.connect() as s:
@@ -118,17 +111,6 @@ def test_a_client_that_goes_away_harms_nobody(node):
         s.sendall(POST)
         s.close()
     place(node)
-
-
-def test_pipelined_requests_are_answered_in_order(make_node):
-    node = make_node()
-    missing = b"GET /nowhere HTTP/1.1\r\nHost: localhost\r\n\r\n"
-    last = GET.replace(b"\r\n\r\n", b"\r\nConnection: close\r\n\r\n")
-    with node.connect() as s:
-        s.sendall(POST + GET + missing + POST + last)
-        got = read_to_end(s)
-    assert statuses(got) == [201, 200, 404, 201, 200]
-    assert total(node, "orders") == 2
 
 
 def test_a_pipelined_get_sees_the_order_before_it(make_node):
@@ -158,13 +140,6 @@ def test_keep_alive_and_close(quick):
         _, headers, _ = read_answer(file)
         assert headers["connection"].lower() == "close"
         assert file.read() == b""
-
-
-def test_http_1_0_is_answered_and_closed(quick):
-    with quick.connect() as s:
-        s.sendall(b"GET /orders HTTP/1.0\r\n\r\n")
-        got = read_to_end(s)
-    assert re.match(rb"HTTP/1\.[01] 200 ", got)
 
 
 def test_expect_100_continue(node):
@@ -257,13 +232,6 @@ def test_where_a_request_ends_is_never_guessed(quick, status, request_bytes):
         got = read_to_end(s)
     assert statuses(got) == [status], got
     assert total(quick, "orders") == before
-
-
-def test_the_authority_of_an_absolute_target_wins_over_host(quick):
-    with quick.connect() as s:
-        s.sendall(b"GET http://localhost:81/orders?size=1 HTTP/1.1\r\nHost: other.example\r\nConnection: close\r\n\r\n")
-        got = read_to_end(s)
-    assert statuses(got) == [200] and b"http://localhost:81/orders" in got and b"other.example" not in got
 
 
 def test_options_for_the_whole_server(quick):

@@ -80,11 +80,8 @@ def verified_shards(node):
 
 @pytest.mark.parametrize("shards, stop_and_get_data", [(1, backed_up_data), (3, verified_shards)])
 def test_kill_9_of_any_node(tmp_path, rng, rounds, shards, stop_and_get_data):
-    cluster = Cluster(tmp_path, settings={"http.managementToken": TOKEN, "cluster.shards": shards})
-    try:
+    with Cluster(tmp_path, settings={"http.managementToken": TOKEN, "cluster.shards": shards}) as cluster:
         kill_9_at_random_moments(AsOneNode(cluster.start(), rng), Cafeteria(), rng, rounds, stop_and_get_data)
-    finally:
-        cluster.end()
 
 
 class Troubled(AsOneNode):
@@ -151,8 +148,5 @@ def wires():
 
 
 def test_any_trouble_between_nodes(tmp_path, wires, rng, rounds):
-    cluster = Cluster(tmp_path, settings={"http.managementToken": TOKEN}, network=wires)
-    try:
+    with Cluster(tmp_path, settings={"http.managementToken": TOKEN}, network=wires) as cluster:
         kill_9_at_random_moments(Troubled(cluster.start(), rng, wires), Cafeteria(), rng, rounds, backed_up_data, {503, 504})
-    finally:
-        cluster.end()

@@ -158,16 +158,13 @@ class Moving(AsOneNode):
 
 @pytest.mark.parametrize("nodes, shards, replicas", [(3, 1, 0), (3, 3, 0), (4, 4, 3)])
 def test_histories_are_linearizable_while_nodes_die(tmp_path, rng, rounds, judge, nodes, shards, replicas):
-    cluster = Cluster(tmp_path, SYSTEM, {"cluster.shards": shards, "cluster.replicas": replicas}, names=[f"n{i + 1}" for i in range(nodes)])
-    try:
+    with Cluster(tmp_path, SYSTEM, {"cluster.shards": shards, "cluster.replicas": replicas}, names=[f"n{i + 1}" for i in range(nodes)]) as cluster:
         node = (Moving if replicas else AsOneNode)(cluster.start(), rng)
         for number in range(1, rounds + 1):
             history = history_of_crashes(node, rng)
             print(f"round {number}: {len(history)} operations, {sum(o['output'] == 'unknown' for o in history)} without an answer")
             wrong = judge(history, tmp_path)
             assert not wrong, f"{wrong}The history and pictures of it are in {tmp_path}"
-    finally:
-        cluster.end()
 
 
 def write(answered, **condition):

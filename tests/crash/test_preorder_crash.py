@@ -4,16 +4,13 @@ import datetime
 import itertools
 
 from crema import all_rows, nothing_under_way, total, wait_until
+from resources import instant
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "preorder"
 OPEN_CHAINS = {"payment.slow.minMs": 1, "payment.slow.maxMs": 15}  # so that the crash interrupts many chains
 USERS, CANCELERS = 7, 2
 CARD, MASKED = "9876-5432-1098-7654", "9876-****-****-7654"
-
-
-def instant(text):
-    return datetime.datetime.strptime(text, "%Y-%m-%dT%H:%M:%S.%f%z")
 
 
 class Preorder(Story):

@@ -4,7 +4,6 @@ import concurrent.futures
 import itertools
 import os
 import shutil
-import subprocess
 import threading
 import time
 
@@ -12,7 +11,7 @@ import pytest
 import requests
 
 from cluster import Cluster, answered, back_up, from_all_shards, place_with_key, transfer_leadership
-from crema import ANSWER_DEADLINE_S, BINARY, drink_of, mypages, order_body, place, run, total, wait_until
+from crema import ANSWER_DEADLINE_S, drink_of, mypages, order_body, place, run, total, wait_until
 
 
 @pytest.fixture
@@ -164,23 +163,16 @@ def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(clust
     assert refused.json()["outcome"] == "unknown" or "billing" in answered(lambda: leader.get("/actuator/groups")).text
 
 
-def refusal_to_start(node):
-    node.launch()
-    assert node.wait_for_exit(30) == 1, node.tail()
-    return node.tail()
-
-
 def test_an_empty_node_that_joins_nobody_begins_no_cluster(tmp_path):
     node = Cluster(tmp_path).nodes["n1"]
     del node.settings["cluster.join"]
     for _ in range(2):  # the first start leaves empty files
-        assert "cluster.join is not set" in refusal_to_start(node)
+        assert "cluster.join is not set" in node.refusal()
 
 
 @pytest.mark.parametrize("leads", [True, False], ids=["leader", "follower"])
 def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
-    cluster = Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeoutMs": 3000})
-    try:
+    with Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeoutMs": 3000}) as cluster:
         cluster.start()
         node = cluster.leader() if leads else cluster.followers()[0]
         pieces = node.get("/events?follow=true", stream=True).iter_content(None)
@@ -189,8 +181,6 @@ def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
             if other is not node:
                 other.kill9()
         assert len(list(itertools.islice(pieces, 100))) < 100, "the heartbeats go on"
-    finally:
-        cluster.end()
 
 
 def test_a_node_that_lost_its_disk_comes_back_as_a_new_one(cluster, phone):
@@ -390,8 +380,7 @@ def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
 
 
 def test_a_leader_whose_disk_fails_makes_room_for_another(tmp_path, phone):
-    cluster = Cluster(tmp_path, settings={"http.managementToken": "drill", "faults.enabled": "true"})
-    try:
+    with Cluster(tmp_path, settings={"http.managementToken": "drill", "faults.enabled": "true"}) as cluster:
         leader, (other, _) = cluster.start().leader_and_followers()
         before = place(other, phone)
         told = run("fault", "add", "journal", "--kind", "fail", "--url", other.base, "--token", "drill")
@@ -400,8 +389,6 @@ def test_a_leader_whose_disk_fails_makes_room_for_another(tmp_path, phone):
         assert leader.wait_for_exit() != 0
         leader.start()
         assert total(leader, "orders") == 2
-    finally:
-        cluster.end()
 
 
 def test_more_shards_take_no_more_threads_and_no_more_log(tmp_path):

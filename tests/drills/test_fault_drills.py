@@ -3,17 +3,12 @@
 import os
 import threading
 
-from crema import drink_of, embedded, order_body, place, run, total, wait_until
+from crema import drink_of, embedded, inject, order_body, place, run, total, wait_until
 from wrk import wrk
 
 SECONDS = int(os.environ.get("CREMA_DRILL_SECONDS", "6"))
 TOKEN = {"Authorization": "Bearer drill"}
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.poisonAttempts": 50, "runtime.askTimeoutMs": 500}
-
-
-def add(node, **fields):
-    answer = node.post("/actuator/faults", json=fields, headers=TOKEN)
-    assert answer.status_code == 201, answer.text
 
 
 def fired(node):
@@ -32,10 +27,10 @@ def chains_are_whole(node):
 
 def test_slow_payments_and_crashing_actors_under_load(make_node, tmp_path, phone):
     node = make_node(SETTINGS)
-    add(node, target="payment", kind="slow", delayMinMs=5, delayMaxMs=40)
-    add(node, target="payment", kind="crash", rate=0.02)
-    add(node, target="drink", kind="throw", rate=0.05)
-    add(node, target="order", kind="crash", rate=0.02)
+    inject(node, target="payment", kind="slow", delayMinMs=5, delayMaxMs=40)
+    inject(node, target="payment", kind="crash", rate=0.02)
+    inject(node, target="drink", kind="throw", rate=0.05)
+    inject(node, target="order", kind="crash", rate=0.02)
     figures = wrk(tmp_path, node.base + "/orders", order_body(phone), SECONDS, connections=50)
     said = fired(node)
     healed(node)
@@ -54,7 +49,7 @@ def test_lost_late_doubled_and_reordered_messages_under_load(make_node, tmp_path
     node = make_node(SETTINGS)
     for link in ("order->payment", "payment->drink", "payment->sale"):
         for kind in ("drop", "delay", "repeat", "reorder"):
-            add(node, target=link, kind=kind, rate=0.02, **({"delayMinMs": 5, "delayMaxMs": 50} if kind == "delay" else {}))
+            inject(node, target=link, kind=kind, rate=0.02, **({"delayMinMs": 5, "delayMaxMs": 50} if kind == "delay" else {}))
     figures = wrk(tmp_path, node.base + "/orders", order_body(phone), SECONDS, connections=50)
     said = fired(node)
     healed(node)
@@ -74,7 +69,7 @@ def test_a_context_that_fails_leaves_another_alone(make_node, phone):
     orders = [place(node, phone) for _ in range(20)]
     for order_id in orders:
         drink_of(node, order_id)
-    add(node, target="drink", kind="crash")
+    inject(node, target="drink", kind="crash")
     over = threading.Event()
 
     def insist():

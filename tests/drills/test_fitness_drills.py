@@ -67,8 +67,7 @@ def test_a_damaged_leader_is_rebuilt(cluster):
 
 
 def test_each_of_several_damaged_replicas_is_named_and_intact_data_stay_readable(tmp_path):
-    cluster = Cluster(tmp_path, settings={"faults.enabled": "true"})
-    try:
+    with Cluster(tmp_path, settings={"faults.enabled": "true"}) as cluster:
         n1, n2, n3 = cluster.start().nodes.values()
         number = place_with_key(n1)
         for node in (n1, n2, n3):
@@ -81,8 +80,6 @@ def test_each_of_several_damaged_replicas_is_named_and_intact_data_stay_readable
             assert answered(lambda: node.get(f"/orders/{number}")).status_code == 200
         n3.start()
         wait_until(lambda: "damaged" not in str(cluster.status(n3)) and all(node.is_ready() for node in (n1, n2, n3)), 60, "both repairs")
-    finally:
-        cluster.end()
 
 
 def test_certificates_and_duplicates_are_reported_and_leave_the_node_ready(cluster):

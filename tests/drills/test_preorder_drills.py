@@ -11,6 +11,7 @@ import pytest
 
 from crema import all_events, all_rows, id_of, nothing_under_way, total, wait_until
 from httpie import httpie
+from resources import instant
 from siege import Siege
 
 SYSTEM = "preorder"
@@ -25,10 +26,6 @@ def reserve(node, user=1):
 
 def shown_statuses(node):
     return [r["reservationStatus"] for _, r in all_rows(node, "myReservations")]
-
-
-def instant(text):
-    return datetime.datetime.strptime(text, "%Y-%m-%dT%H:%M:%S.%f%z")
 
 
 def chains_are_whole(node):

@@ -169,8 +169,7 @@ def test_data_that_lack_a_shard_are_refused(tmp_path):
 @pytest.mark.parametrize("names, replicas", [(NAMES, 0), (NAMES + ["n4"], 3)])
 def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
     """A booking is in its room's shard. Guests and hosts are notified in their own shards."""
-    cluster = Cluster(tmp_path, "hotel", {"cluster.shards": len(names), "cluster.replicas": replicas}, names=names).start()
-    try:
+    with Cluster(tmp_path, "hotel", {"cluster.shards": len(names), "cluster.replicas": replicas}, names=names).start() as cluster:
         nodes = list(cluster.nodes.values())
         for n in range(1, 13):
             stay = {"roomId": n, "price": 1000, "startDate": 20210505, "endDate": 20210508, "guestId": 3, "hostId": 4}
@@ -184,8 +183,6 @@ def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
         trace = nodes[0].get(f"/books/{id_of(answer.headers['Location'])}/trace").json()
         told = [step for tree in trace["steps"] for step in tree["steps"] if step["aggregate"].startswith("alarm/")]
         assert told and all(step["state"] == "recorded" and set(step["events"]) <= {"Notified"} for step in told), trace
-    finally:
-        cluster.end()
 
 
 def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
@@ -276,8 +273,7 @@ def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
 
 
 def test_a_drop_names_what_it_changed_and_the_shard_that_did_not_answer(tmp_path):
-    cluster = Cluster(tmp_path, settings={**SHARDS, **FAULTS, "cluster.replicas": 1}).start()
-    try:
+    with Cluster(tmp_path, settings={**SHARDS, **FAULTS, "cluster.replicas": 1}).start() as cluster:
         node, _, lost = cluster.running()
         answered(lambda: node.post("/actuator/contexts/drink/stop", json={}, headers={"Authorization": "Bearer drill"}))
         an_order_in_each_shard(node)
@@ -290,8 +286,6 @@ def test_a_drop_names_what_it_changed_and_the_shard_that_did_not_answer(tmp_path
         [failed] = outcome["failedShards"]
         assert told.returncode == 1 and f"shard {failed['shard']}" in told.stderr
         assert {int(e["id"]) for e in outcome["entries"]} == {d["id"] for d in letters if d["shard"] != failed["shard"]}
-    finally:
-        cluster.end()
 
 
 def test_a_node_with_shards_becomes_a_zombie_when_it_says_so(tmp_path):
@@ -301,8 +295,7 @@ def test_a_node_with_shards_becomes_a_zombie_when_it_says_so(tmp_path):
 
 
 def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
-    cluster = Cluster(tmp_path, settings={**FAULTS, "cluster.shards": 2})
-    try:
+    with Cluster(tmp_path, settings={**FAULTS, "cluster.shards": 2}) as cluster:
         n1, n2, n3 = cluster.start().nodes.values()
         operate(n3, "fault", "add", "node", "--kind", "zombie")
         assert [node.get("/isHealthy").status_code for node in (n1, n2, n3)] == [200, 200, 500]
@@ -316,8 +309,6 @@ def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
         wait_until(lambda: (status := cluster.status(n1)) and status["nodes"][2]["connection"] == "DOWN", 20, "n1 misses n3")
         # While a leader changes, the command fails for that reason instead.
         wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), 30, "the verdict")
-    finally:
-        cluster.end()
 
 
 def test_a_standalone_node_with_shards_loses_no_order_when_it_is_killed(make_node):

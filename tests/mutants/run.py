@@ -9,7 +9,6 @@ where they must pass. Exit code 0 only if every mutant was killed.
 
 import argparse
 import os
-import pathlib
 import shutil
 import subprocess
 import sys

@@ -128,13 +128,10 @@ def test_the_old_version_refuses_what_the_new_one_has_noted(node):
 
 @contextlib.contextmanager
 def cluster_of_version_1(directory, settings):
-    cluster = Cluster(directory, "shop", settings)
-    try:
+    with Cluster(directory, "shop", settings) as cluster:
         nodes = [choose(node, "1") for node in cluster.nodes.values()]
         cluster.start()
         yield cluster, nodes
-    finally:
-        cluster.end()
 
 
 @pytest.mark.parametrize("settings", [{}, {"cluster.shards": 2}], ids=["one shard", "two shards"])

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 import os
 import pathlib
 import re
@@ -32,6 +33,15 @@ def from_all_shards(node, path):
 def place_with_key(node, *phone):
     """Sends one request. With a key, a leader that loses its term forwards the order; without one, it returns 503."""
     return place(node, *phone, headers={"Idempotency-Key": str(uuid.uuid4())})
+
+
+def read_as_a_group(node):
+    """The phone numbers of the orders that the group "billing" has not consumed yet."""
+    phones = []
+    while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), 30, "a batch")).headers.get("Crema-Receipt"):
+        phones += [json.loads(line)["phoneNumber"] for line in batch.text.splitlines()]
+        assert answered(lambda: node.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt})).status_code == 204
+    return sorted(phones)
 
 
 def back_up(node, directory, *options):
@@ -149,18 +159,21 @@ class Cluster:
         for node in self.nodes.values():
             node.kill9()
 
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.end()
+
 
 @contextlib.contextmanager
 def leader_of_three_shards(directory, settings, system="cafeteria"):
     """A single-node cluster. Its leadership never moves, so injected faults stay in effect."""
-    cluster = Cluster(directory, system, {**settings, "cluster.shards": 3}, names=["n1"])
-    try:
+    with Cluster(directory, system, {**settings, "cluster.shards": 3}, names=["n1"]) as cluster:
         node = cluster.start().nodes["n1"]
         wait_until(node.is_ready_or_dead, 30, "readiness")
         from_all_shards(node, "/actuator/contexts")  # readiness needs only one shard
         yield node
-    finally:
-        cluster.end()
 
 
 def an_order_in_each_shard(node):

@@ -186,6 +186,11 @@ class Node:
         self.process = None
         return code
 
+    def refusal(self, code=1):
+        """Launches the node, which must exit with this code. Returns its last lines."""
+        assert self.launch().wait_for_exit() == code, self.tail()
+        return self.tail()
+
     def terminate(self):
         self.process.send_signal(signal.SIGTERM)
 
@@ -270,6 +275,17 @@ class Node:
                 yield line.decode()
                 if line:
                     waiting_since = time.monotonic()
+
+
+def inject(node, **fault):
+    """Adds a fault, and returns its description."""
+    answer = node.post("/actuator/faults", json=fault, headers=node.as_manager)
+    assert answer.status_code == 201, answer.text
+    return answer.json()
+
+
+def dead_letters(node):
+    return node.get("/actuator/deadletters", headers=node.as_manager).json()
 
 
 SETTABLE_CLOCK = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.clockSettleMs": 0}

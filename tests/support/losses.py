@@ -16,8 +16,7 @@ def open_items(node):
 @contextlib.contextmanager
 def lost_payments(directory, count, settings=None):
     """Yields the system, and the ids of the open items: one for each order whose payment is lost."""
-    system = Microservices(directory / "split", settings=settings).start()
-    try:
+    with Microservices(directory / "split", settings=settings).start() as system:
         payment = system.nodes["payment"]
         place_with_key(system.gateway)
         books_balance(system.gateway)
@@ -36,5 +35,3 @@ def lost_payments(directory, count, settings=None):
         system.wait_until_whole()
         wait_until(lambda: set(open_items(system.gateway)) == set(ids), 30, "the open items")
         yield system, ids
-    finally:
-        system.end()

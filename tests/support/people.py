@@ -24,6 +24,14 @@ for (let n = 0; n < count; ++n) {
 """
 
 
+def make_token(directory, *roles, **claims):
+    """Signs with the key in `directory`, which the first call creates."""
+    told = run("token", directory, *[word for role in roles for word in ("--role", role)],
+               *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
+    assert told.returncode == 0, told.stderr
+    return told.stdout.strip()
+
+
 class People:
     """Creates tokens. `settings` configures a node to accept them."""
 
@@ -33,9 +41,7 @@ class People:
         self.settings = {"security.keysFile": self.directory / "tokens.json"}
 
     def token(self, role, **claims):
-        told = run("token", self.directory, "--role", role, *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
-        assert told.returncode == 0, told.stderr
-        return told.stdout.strip()
+        return make_token(self.directory, role, **claims)
 
     def many(self, role, count):
         """A line for each user: the last eight digits of a phone number, and a token."""
@@ -49,4 +55,11 @@ class People:
 def sign_in(page, token):
     page.get_by_label("Token").fill(token)
     page.get_by_role("button", name="Sign in with this token").click()
+    return page
+
+
+def enter(page, number, label="Customer number"):
+    """Without sign-in, a page asks for the user's number."""
+    page.get_by_label(label).fill(str(number))
+    page.get_by_role("button", name="Go on").click()
     return page

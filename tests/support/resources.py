@@ -1,5 +1,6 @@
 """Assertions for the requirements that spec/http.md places on every resource of every system."""
 
+import datetime
 import re
 
 from crema import id_of
@@ -103,3 +104,8 @@ def are_events(events, **everywhere):
         assert {name: event.get(name) for name in everywhere} == everywhere
     offsets = [event["offset"] for event in events]
     assert offsets == sorted(set(offsets))
+
+
+def instant(text):
+    assert TIME.fullmatch(text), text
+    return datetime.datetime.strptime(text, "%Y-%m-%dT%H:%M:%S.%f%z")

@@ -5,8 +5,8 @@ import re
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import nothing_under_way, place
-from test_console_state import box, condition, inject
+from crema import inject, nothing_under_way, place
+from test_console_state import box, condition
 
 FAULTS = {"faults.enabled": "true"}
 

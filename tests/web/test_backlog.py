@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from chromium import PHONE
 from cluster import an_order_in_each_shard, leader_of_three_shards
-from crema import drink_of, place, total, wait_until
+from crema import dead_letters, drink_of, inject, place, total, wait_until
 from losses import lost_payments, open_items
 from pending_order import SETTINGS as PATIENT
 from pending_order import pending_order
@@ -21,13 +21,8 @@ def open_as_manager(visit, node, path, **options):
     return page
 
 
-def dead_letters(node):
-    return node.get("/actuator/deadletters", headers=node.as_manager).json()
-
-
 def with_dead_letters(node, phone, count=3):
-    fault = {"target": "drink", "kind": "throw"}
-    assert node.post("/actuator/faults", json=fault, headers=node.as_manager).status_code == 201
+    inject(node, target="drink", kind="throw")
     orders = [place(node, phone) for _ in range(count)]
     wait_until(lambda: len(dead_letters(node)) == count, 30, "the dead letters")
     assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200

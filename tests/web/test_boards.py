@@ -5,8 +5,9 @@ import re
 import pytest
 from chromium import DESK, PHONE, expect_transient
 from crema import drink_of, embedded, id_of, place, set_status, wait_until
+from people import enter
 from playwright.sync_api import expect
-from test_breakfast_pages import BY_HAND, enter, join, order, supply
+from test_breakfast_pages import BY_HAND, join, order, supply
 
 MANY = 205  # more than a board reads at once
 

@@ -5,7 +5,7 @@ import re
 import pytest
 from cluster import Cluster
 from chromium import PHONE
-from crema import order_body, place
+from crema import inject, order_body, place
 from playwright.sync_api import expect
 
 PAGES = {
@@ -18,11 +18,6 @@ PAGES = {
     "console/settings": "Settings",
 }
 DRILL = {"faults.enabled": "true", "http.managementToken": "drill"}
-
-
-def inject(node, **fault):
-    answer = node.post("/actuator/faults", json=fault, headers=node.as_manager)
-    assert answer.status_code == 201, answer.text
 
 
 def box(page, name):
@@ -166,8 +161,7 @@ def test_a_node_that_stands_alone_says_how_to_make_a_cluster(node, visit):
 
 
 def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
-    cluster = Cluster(tmp_path)
-    try:
+    with Cluster(tmp_path) as cluster:
         leader = cluster.start().leader()
         stays, goes = (cluster.name_of(node) for node in cluster.followers())
         page = visit(leader, "console?system")
@@ -186,19 +180,14 @@ def test_a_lost_node_is_seen_and_the_lead_is_handed_over(tmp_path, visit):
         process(page, goes).get_by_role("button", name=f"Take {goes} out of service").click()
         process(page, goes).get_by_role("button", name="Return to service").click()
         expect(process(page, goes).get_by_role("button", name="Make leader")).to_be_visible()
-    finally:
-        cluster.end()
 
 
 def test_a_table_shows_who_has_which_shard(tmp_path, visit, check_accessibility):
-    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 2})
-    try:
+    with Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 2}) as cluster:
         page = visit(cluster.start().nodes["n1"], "console?system")
         cells = page.get_by_role("region", name="Replicas by shard").get_by_role("cell")
         expect(cells).to_have_text(["leader", "follower", "no replica", "no replica", "leader", "follower", "follower", "no replica", "leader"])
         check_accessibility(page)
-    finally:
-        cluster.end()
 
 
 def test_settings_are_found_by_what_they_mean(make_node, visit):

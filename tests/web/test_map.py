@@ -10,8 +10,7 @@ from test_console_state import box, condition, open_box, process
 
 
 def test_a_killed_microservice_turns_red_and_its_queue_grows(tmp_path, visit, check_accessibility):
-    system = Microservices(tmp_path, settings={"cluster.startCommand": "start {node}"}).start()
-    try:
+    with Microservices(tmp_path, settings={"cluster.startCommand": "start {node}"}).start() as system:
         page = visit(system.gateway, "console")
         drawing = page.get_by_role("region", name="Map")
         order, payment, drink = (drawing.get_by_role("listitem", name=name, exact=True) for name in ("order", "payment", "drink"))
@@ -59,5 +58,3 @@ def test_a_killed_microservice_turns_red_and_its_queue_grows(tmp_path, visit, ch
             assert not system.gateway.post("/orders", json=order_body()).ok
             return "asks to payment circuit open" in order.text_content()
         wait_until(shows_circuit, 30, "the open circuit")
-    finally:
-        system.end()

@@ -8,8 +8,7 @@ from playwright.sync_api import expect
 
 
 def test_the_other_shards_are_listed_and_their_drinks_are_served(tmp_path, visit):
-    cluster = Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1})
-    try:
+    with Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1}) as cluster:
         lost, node, _ = cluster.start().nodes.values()
         drinks = {shard: drink_of(node, order) for shard, order in an_order_in_each_shard(node).items()}
         partial = {"Prefer": "partial"}
@@ -36,13 +35,10 @@ def test_the_other_shards_are_listed_and_their_drinks_are_served(tmp_path, visit
         lost.launch()
         expect(page.get_by_text(f"#{drinks[0]},")).to_be_visible(timeout=60_000)
         expect(notice).to_be_hidden()
-    finally:
-        cluster.end()
 
 
 def test_the_board_is_live_without_another_microservice_and_warns_only_without_its_own(tmp_path, visit):
-    system = Microservices(tmp_path, groups=[["order", "payment", "sale"]]).start()
-    try:
+    with Microservices(tmp_path, groups=[["order", "payment", "sale"]]).start() as system:
         door = system.gateway
         board, events = visit(door, "barista", size=PHONE), visit(door, "console/events")
         warning = board.locator(".lost")
@@ -65,5 +61,3 @@ def test_the_board_is_live_without_another_microservice_and_warns_only_without_i
         expect(board.get_by_text(f"#{number},")).to_be_visible()
         expect(warning).to_have_count(0)
         expect(events.get_by_role("button", name="DrinkOrdered")).to_have_count(2)
-    finally:
-        system.end()

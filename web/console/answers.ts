@@ -46,6 +46,5 @@ export type Losses = Schemas["losses"];
 export type Outbox = Schemas["outbox"];
 export type Holds = Schemas["holds"];
 export type Calls = Schemas["calls"];
-export type ExternalService = Schemas["externalService"];
 export type Schedule = Schemas["schedule"];
 export type Spans = Schemas["spans"];

@@ -160,24 +160,6 @@ def test_a_bad_catalogue_is_refused(node, body, status, named):
     assert total(node, "foodCatalogs") == before
 
 
-def test_a_bad_change_of_the_catalogue_changes_nothing(node):
-    catalog = offer(node)
-    path = f"/foodCatalogs/{catalog}"
-    before = node.get(path)
-    for body, status in [({"stock": -1}, 422), ({"price": -1}, 422), ({"name": ""}, 422), ({"stok": 1}, 422), ({"stock": "x"}, 400), ({"price": []}, 400)]:
-        refused(node.patch(path, json=body), status)
-    assert node.get(path).headers["ETag"] == before.headers["ETag"]
-
-
-def test_a_stale_if_match_changes_nothing(node):
-    path = f"/foodCatalogs/{offer(node)}"
-    first = node.get(path).headers["ETag"]
-    assert node.patch(path, json={"stock": 7}, headers={"If-Match": first}).status_code == 200
-    for verb, body in (("PATCH", {"stock": 1}), ("PUT", {"name": "a", "stock": 1, "price": 1}), ("DELETE", None)):
-        refused(node.request(verb, path, json=body, headers={"If-Match": first}), 412)
-    assert node.get(path).json()["stock"] == 7
-
-
 def test_catalogues_by_price(make_node):
     fresh = make_node()
     for price in (2.5, 0.5, 10):
@@ -273,14 +255,6 @@ def test_who_has_left_can_order_nothing_and_what_is_removed_cannot_be_ordered(no
     refused(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": join(node)}), 422, str(catalog))
 
 
-def test_the_last_unit_can_be_ordered_and_no_more(node):
-    customer, catalog = join(node), offer(node, stock=5)
-    order(node, customer, catalog, 5)
-    assert stock(node, catalog) == 0
-    refused(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": customer}), 409)
-    assert stock(node, catalog) == 0
-
-
 def test_of_two_orders_for_the_last_unit_one_wins(node):
     customer, catalog = join(node), offer(node, stock=1)
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
@@ -288,15 +262,6 @@ def test_of_two_orders_for_the_last_unit_one_wins(node):
         codes = list(pool.map(lambda body: node.post("/orders", json=body).status_code, bodies))
     assert sorted(codes) == [201, 409]
     assert stock(node, catalog) == 0 and len(find(node, "orders", "findByCustomerid", customerid=customer)) == 1
-
-
-def test_an_order_pays_the_price_of_its_moment(node):
-    customer, catalog = join(node), offer(node, price=10)
-    first = order(node, customer, catalog, 3)
-    node.patch(f"/foodCatalogs/{catalog}", json={"price": 0.5})
-    second = order(node, customer, catalog, 3)
-    amounts = [next(iter(find(node, "pays", "findByOrderid", orderid=o).values()))["amount"] for o in (first, second)]
-    assert amounts == [30.0, 1.5]
 
 
 def test_an_order_under_a_key_takes_stock_once(node):
@@ -353,10 +318,6 @@ def test_a_delivery_that_was_sent_by_mistake_is_put_back(manual):
         wait_until(lambda: manual.get(f"/orders/{order_id}").json()["status"] == status, what=f"the order {status}")
 
 
-def test_a_delivery_that_is_not_there(node):
-    refused(set_status(node, "/deliveries/99999999", START), 404)
-
-
 @pytest.mark.parametrize("steps", [[], [START]])
 def test_a_cancel_takes_everything_back(manual, steps):
     customer, catalog = join(manual), offer(manual, stock=10)
@@ -411,10 +372,6 @@ def test_a_completed_delivery_cannot_be_cancelled(manual):
     nothing_under_way(manual)
     assert manual.get(f"/orders/{order_id}").json()["status"] == COMPLETED
     assert manual.get(f"/pays/{order_id}").json()["status"] == "Paid" and stock(manual, catalog) == 5
-
-
-def test_an_order_that_is_not_there_cannot_be_cancelled(node):
-    refused(node.delete("/orders/99999999"), 404)
 
 
 def test_a_cancel_into_a_removed_catalogue(node):

@@ -3,7 +3,7 @@
 import pytest
 from chromium import PHONE, TOUCH, go_to
 from crema import wait_until
-from people import People, sign_in
+from people import People, enter, sign_in
 from playwright.sync_api import expect
 from resources import create
 
@@ -28,12 +28,6 @@ def supply(node, food, stock=10, price=1500):
 
 def order(node, catalog, customer, qty=1):
     return create(node, "/orders", {"qty": qty, "foodcaltalogid": catalog, "customerid": customer})[0]
-
-
-def enter(page, customer):
-    page.get_by_label("Customer number").fill(str(customer))
-    page.get_by_role("button", name="Go on").click()
-    return page
 
 
 def card(page, text):

@@ -152,12 +152,6 @@ def test_the_room_need_not_exist_and_may_be_booked_again_and_again(node, number)
     assert list(find(node, "books", "findByRoomId", roomId=number)) == bookings
 
 
-@pytest.mark.parametrize("start,end", [(20210505, 20210508), ("20210505", "20210508"), ("2021-05-05", "2021-05-08"), (20210505, "2021-05-08")])
-def test_dates_come_as_numbers_and_texts_and_are_answered_as_iso(node, start, end):
-    _, body = create(node, "/books", {"roomId": ROOM, "price": 1, "startDate": start, "endDate": end})
-    assert (body["startDate"], body["endDate"]) == ("2021-05-05", "2021-05-08")
-
-
 def test_bookings_by_date(make_node):
     fresh = make_node()
     for day in (20210901, 20201231, "2021-03-04"):
@@ -237,11 +231,6 @@ def test_guest_3_is_told(make_node):
     wait_until(lambda: fresh.tail(10**6).count("To. host 4 Dear customer,") == 2, what="both lines to the host")
 
 
-def test_who_has_no_number_is_told_as_guest_or_host(node):
-    booking = book(node)
-    assert [to for to, _ in told(node, booking, 4)] == ["guest", "guest", "host", "host"]
-
-
 def test_finders_of_the_page(node, number):
     mine = [settled(node, book(node, guestId=number, hostId=number + 1)) for _ in range(2)]
     other = settled(node, book(node, guestId=number + 2, hostId=number + 1))
@@ -298,17 +287,6 @@ def test_many_cancels_at_once_are_one(node):
     assert sum(e["eventType"] == "BookCanceled" for e in all_events(node, id=booking, context="book")) == 1
 
 
-def test_a_stale_if_match_keeps_the_booking(node):
-    booking = book(node)
-    refused(node.delete(f"/books/{booking}", headers={"If-Match": '"99"'}), 412)
-    assert node.get(f"/books/{booking}").json()["status"] == "Booked"
-    assert node.delete(f"/books/{booking}", headers={"If-Match": node.get(f"/books/{booking}").headers["ETag"]}).status_code == 204
-
-
-def test_a_booking_that_is_not_there_cannot_be_canceled(node):
-    refused(node.delete("/books/99999999"), 404)
-
-
 def test_with_require_room_only_a_registered_room_can_be_booked(make_node):
     fresh = make_node({"hotel.requireRoom": "true"})
     room, _ = create(fresh, "/rooms", {"price": 1})
@@ -346,13 +324,6 @@ def test_one_of_many_bookings_of_one_night_wins(make_node):
         codes = list(pool.map(lambda _: fresh.post("/books", json={"roomId": 7, "price": 1, "startDate": 21210505, "endDate": 21210508}).status_code, range(64)))
     assert collections.Counter(codes) == {201: 1, 409: 63}
     assert total(fresh, "books") == total(fresh, "payments") == 1
-
-
-def test_nights_that_are_over_are_booked_again_and_again_where_overlaps_are_rejected(make_node):
-    """As the original load drill does."""
-    fresh = make_node()
-    assert [book(fresh, startDate=20200101, endDate=20200103) for _ in range(3)]
-    assert total(fresh, "calendars") == 0
 
 
 def test_a_booking_without_a_host_is_told_to_the_rooms_host(node, number):

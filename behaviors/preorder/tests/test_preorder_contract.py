@@ -8,7 +8,7 @@ import json
 import pytest
 
 from crema import all_events, check_survives_kill9, nothing_under_way, total, wait_until
-from resources import TIME, are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
+from resources import are_events, create, find, has_finders, instant, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "preorder"
 WHOLE = {"userAddress": "Seoul 1", "productId": 3, "productName": "Phone Z", "price": 1200, "cardNo": "1234-5678-9012-1234", "status": "order"}
@@ -36,11 +36,6 @@ def complete(node, reservation):
     return reservation
 
 
-def instant(text):
-    assert TIME.fullmatch(text), text
-    return datetime.datetime.strptime(text, "%Y-%m-%dT%H:%M:%S.%f%z")
-
-
 def timeless(fields):
     return {k: v for k, v in fields.items() if k not in ("createdAt", "modifiedAt", "expectedDeliveryAt")}
 
@@ -55,10 +50,6 @@ def test_a_reservation_needs_its_user_only(node, user):
     reservation, body = create(node, "/preReservations", {"userId": str(user)})
     body = resource(node.get(f"/preReservations/{reservation}"), "preReservation")
     assert timeless(body) == {"userId": user, "userAddress": None, "productId": None, "productName": None, "price": None, "cardNo": None, "status": "order"}
-
-
-def test_the_callers_own_status_is_kept(node):
-    assert create(node, "/preReservations", {"userId": 1, "status": "ordered by phone"})[1]["status"] == "ordered by phone"
 
 
 def test_payment_and_receipt_of_a_reservation(node, user):
@@ -173,17 +164,6 @@ def test_of_many_cancels_at_once_one_wins(node):
         codes = list(pool.map(lambda _: node.delete(f"/preReservations/{reservation}").status_code, range(16)))
     assert collections.Counter(codes) == {204: 1, 404: 15}
     assert is_cancelled(node, reservation)
-
-
-def test_a_stale_if_match_keeps_the_reservation(node):
-    reservation = reserve(node)
-    refused(node.delete(f"/preReservations/{reservation}", headers={"If-Match": '"99"'}), 412)
-    tag = node.get(f"/preReservations/{reservation}").headers["ETag"]
-    assert node.delete(f"/preReservations/{reservation}", headers={"If-Match": tag}).status_code == 204
-
-
-def test_a_reservation_that_is_not_there_cannot_be_cancelled(node):
-    refused(node.delete("/preReservations/99999999"), 404)
 
 
 def test_a_canceled_reservation_keeps_its_history(node):

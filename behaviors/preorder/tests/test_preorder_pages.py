@@ -3,7 +3,7 @@
 import pytest
 from chromium import PHONE, TOUCH
 from crema import wait_until
-from people import People, sign_in
+from people import People, enter, sign_in
 from playwright.sync_api import Locator, expect
 from resources import create
 
@@ -16,12 +16,6 @@ CARD, MASKED = "1234-5678-9012-9876", "1234-****-****-9876"
 def user(rng):
     """A number that no other test uses."""
     return rng.randrange(10**6, 10**12)
-
-
-def enter(page, user):
-    page.get_by_label("Customer number").fill(str(user))
-    page.get_by_role("button", name="Go on").click()
-    return page
 
 
 def reserve(page, press=Locator.click):

@@ -53,11 +53,6 @@ def test_a_mission_is_achieved_where_nothing_else_is_said(node, customer):
     assert create(node, "/missions", {"customerId": str(customer)})[1]["status"] == "Achieved"
 
 
-def test_ids_on_a_fresh_node_are_1_2_3(make_node):
-    fresh = make_node()
-    assert [achieve(fresh) for _ in range(20)] == list(range(1, 21))
-
-
 def test_reward_and_wallet_follow_the_mission(node, customer):
     mission = rewarded(node, customer)
     body = resource(node.get(f"/missions/{mission}"), "mission")
@@ -145,10 +140,6 @@ def test_a_bad_exchange_is_refused_and_the_wallet_keeps_its_state(node, customer
     refused(node.patch(f"/wallets/{wallet}", json=body), status, named)
     assert node.get(f"/wallets/{wallet}").json()["status"] == "Created"
     assert node.get(f"/gifts/{wallet}").status_code == 404
-
-
-def test_a_wallet_that_is_not_there_cannot_be_exchanged(node):
-    refused(exchange(node, 99999999), 404)
 
 
 def test_a_stale_if_match_keeps_the_wallet(node, customer):

@@ -3,7 +3,7 @@
 import pytest
 from chromium import PHONE, TOUCH, go_to
 from crema import id_of, wait_until
-from people import People, sign_in
+from people import People, enter, sign_in
 from playwright.sync_api import expect
 
 SYSTEM = "rewards"
@@ -14,12 +14,6 @@ PAGES = ["missions", "wallet", "exchange", "my-page"]
 def customer(rng):
     """A number that no other test uses."""
     return rng.randrange(10**6, 10**12)
-
-
-def enter(page, customer):
-    page.get_by_label("Customer number").fill(str(customer))
-    page.get_by_role("button", name="Go on").click()
-    return page
 
 
 def earn(node, customer):

@@ -135,8 +135,7 @@ def paid_order(bench, directory):
 
 
 def follower(bench, directory):
-    cluster = Cluster(directory, settings={**SLOW_MOTION, "cluster.peerTimeoutMs": MINUTE_MS, **bench.settings})
-    try:
+    with Cluster(directory, settings={**SLOW_MOTION, "cluster.peerTimeoutMs": MINUTE_MS, **bench.settings}) as cluster:
         leader, (counted, _) = cluster.start().leader_and_followers()
 
         def place(count, total):
@@ -144,8 +143,6 @@ def follower(bench, directory):
             wait_for(counted, "salePages", total)
 
         return count_orders(counted, place, bench.scaled(10_000), has_caches=False)
-    finally:
-        cluster.end()
 
 
 ORDERS = {"plain order": plain_order, "basket": cash_basket, "paid order": paid_order, "follower": follower}

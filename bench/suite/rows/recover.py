@@ -34,8 +34,7 @@ def measure(bench):
     with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
         work = pathlib.Path(directory).resolve()
         (live := work / "live").mkdir()
-        system = Microservices(work / "nodes", settings={**bench.settings, "backup.url": live}).start()
-        try:
+        with Microservices(work / "nodes", settings={**bench.settings, "backup.url": live}).start() as system:
             door, lost = system.gateway, system.nodes[LOST]
             while (orders := crema.total(door, "orders")) < bench.scaled(ORDERS):
                 bench.progress(f"recover: {orders} orders")
@@ -61,8 +60,6 @@ def measure(bench):
             crema.wait_until(lambda: door.get("/drinks?size=1").status_code == 200, 600, "the recovered microservice")
             start_s = time.monotonic() - began
             await_backups(system)
-        finally:
-            system.end()
     return RowResult("recover", [
         Metric("recover and start of one microservice / replaying restore of all", "", [(one + start_s) / whole for whole, one in rounds], at_most(0.5)),
         Metric("recover of one microservice", "s", [one for _, one in rounds]),

@@ -30,11 +30,8 @@ def fee_account(bench, layout, door):
 @contextlib.contextmanager
 def gateway(bench):
     with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
-        system = Microservices(directory, "bank", bench.settings).start()
-        try:
+        with Microservices(directory, "bank", bench.settings).start() as system:
             yield system.gateway
-        finally:
-            system.end()
 
 
 def measure(bench):

@@ -75,8 +75,7 @@ def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_nod
 
 
 def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, sandbox):
-    cluster = Cluster(tmp_path, SYSTEM, settings={**sandbox.settings("stripe"), **SLOW_RETRIES, "cluster.shards": 3})
-    try:
+    with Cluster(tmp_path, SYSTEM, settings={**sandbox.settings("stripe"), **SLOW_RETRIES, "cluster.shards": 3}) as cluster:
         first, second, third = cluster.start().nodes.values()
         wait_until(lambda: [shards_led(node) for node in (first, second, third)] == [{0}, {1}, {2}], 60, "each node leads its shard", pause_s=0.2)
         sandbox.faults(fail=1)
@@ -99,18 +98,13 @@ def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, s
         for number in set(numbers) - set(resolved):
             payment_url(first, number)
         assert len(sandbox.payments()) == len(numbers) - len(resolved)
-    finally:
-        cluster.end()
 
 
 def test_every_node_of_a_cluster_names_the_key_that_it_lacks(tmp_path):
-    cluster = Cluster(tmp_path, SYSTEM, settings={"payment.provider": "stripe"})
-    try:
+    with Cluster(tmp_path, SYSTEM, settings={"payment.provider": "stripe"}) as cluster:
         for node in cluster.start().nodes.values():
             wait_until(node.is_ready_or_dead, 30, "readiness")
             assert "stripe.apiKeyFile" in operate(node, "health")
-    finally:
-        cluster.end()
 
 
 def test_an_operator_resumes_calls_that_a_restore_has_paused(paying_node, sandbox, tmp_path):

@@ -134,8 +134,7 @@ def test_devices_need_the_setting_and_the_module(make_node, tmp_path):
 
 @pytest.mark.parametrize("copies", [3, 1])
 def test_every_node_knows_a_device_and_its_revocation(tmp_path, copies):
-    cluster = Cluster(tmp_path, SYSTEM, settings={**DEVICES, "cluster.shards": 3, "cluster.replicas": copies})
-    try:
+    with Cluster(tmp_path, SYSTEM, settings={**DEVICES, "cluster.shards": 3, "cluster.replicas": copies}) as cluster:
         nodes = list(cluster.start().nodes.values())
         links = [owner_link(node) for node in nodes]
         owner = joined(nodes[1], links[0])
@@ -148,8 +147,6 @@ def test_every_node_knows_a_device_and_its_revocation(tmp_path, copies):
         for node, lines in zip(nodes, streams):
             assert answered(lambda: tablet.get(node.base + "/drinks", headers={"Crema-Read": "local"})).status_code == 401
             assert next(lines, None) is None
-    finally:
-        cluster.end()
 
 
 def test_staff_go_on_while_the_microservice_of_the_devices_is_down(tmp_path, request):

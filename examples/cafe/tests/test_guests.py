@@ -75,8 +75,7 @@ def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens)
 
 
 def test_a_guest_is_known_to_nodes_without_a_copy_of_her_order(tmp_path):
-    cluster = Cluster(tmp_path, SYSTEM, settings={"cluster.shards": 3, "cluster.replicas": 1, "security.insecure": "true"})
-    try:
+    with Cluster(tmp_path, SYSTEM, settings={"cluster.shards": 3, "cluster.replicas": 1, "security.insecure": "true"}) as cluster:
         nodes = list(cluster.start().nodes.values())
         basket = open_cafe(nodes[0])
         for node in nodes:
@@ -87,5 +86,3 @@ def test_a_guest_is_known_to_nodes_without_a_copy_of_her_order(tmp_path):
             assert next(rows)["status"] == "AwaitingPayment"
             assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (guest(), hers)] == [404, 200]
             assert any(row["status"] == "OrderCanceled" for row in rows)
-    finally:
-        cluster.end()

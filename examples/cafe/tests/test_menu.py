@@ -55,16 +55,13 @@ def test_an_order_in_any_shard_keeps_the_currency(tmp_path, shard):
 
 
 def test_a_new_price_counts_at_every_node_once_it_is_answered(tmp_path):
-    cluster = Cluster(tmp_path, SYSTEM, {"cluster.shards": 3})
-    try:
+    with Cluster(tmp_path, SYSTEM, {"cluster.shards": 3}) as cluster:
         nodes = list(cluster.start().nodes.values())
         open_shop(nodes[0])
         coffee = add_product(nodes[0])
         for price, node in enumerate(nodes):
             wait_until(lambda: (a := node.patch(f"/products/{coffee}", json={"price": won(price)})).ok and "Crema-Pending-Shards" not in a.headers, 60)
             assert all(sells_at(nodes[price - shard], coffee, shard, price) for shard in range(3))
-    finally:
-        cluster.end()
 
 
 @pytest.fixture

@@ -116,8 +116,7 @@ def test_a_webhook_without_an_order_is_an_item_or_a_dead_letter_and_disturbs_not
 @pytest.mark.parametrize("replicas", [0, 1])
 def test_any_node_of_a_cluster_takes_webhooks_and_waits_for_results(tmp_path, sandbox, replicas):
     """With one replica, each node lacks two of the three shards."""
-    cluster = Cluster(tmp_path, SYSTEM, settings={**sandbox.settings("stripe"), **ONLY_WEBHOOKS, "cluster.shards": 3, "cluster.replicas": replicas})
-    try:
+    with Cluster(tmp_path, SYSTEM, settings={**sandbox.settings("stripe"), **ONLY_WEBHOOKS, "cluster.shards": 3, "cluster.replicas": replicas}) as cluster:
         nodes = list(cluster.start().nodes.values())
         for node in nodes:
             wait_until(node.is_ready_or_dead, 30, "readiness")
@@ -139,8 +138,6 @@ def test_any_node_of_a_cluster_takes_webhooks_and_waits_for_results(tmp_path, sa
                 assert send(nodes[0], event).status_code == 200
         assert len(from_all_shards(nodes[1], "/actuator/deadletters").json()) == 3
         wait_until(lambda: len(PayingShop(nodes[2], sandbox).open_items()) == 3, what="an item for each payment")
-    finally:
-        cluster.end()
 
 
 def test_a_stop_answers_those_who_wait(make_node, sandbox):

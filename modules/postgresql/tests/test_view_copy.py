@@ -249,8 +249,7 @@ def test_a_url_with_a_password_is_refused(tmp_path):
 
 
 def test_in_a_cluster_the_next_leader_goes_on(tmp_path, database):
-    cluster = Cluster(tmp_path, settings={"postgresql.url": database.url}).start()
-    try:
+    with Cluster(tmp_path, settings={"postgresql.url": database.url}).start() as cluster:
         for _ in range(2):
             leader = cluster.leader()
             for _ in range(20):
@@ -263,15 +262,12 @@ def test_in_a_cluster_the_next_leader_goes_on(tmp_path, database):
             leader.start()
         leader, followers = cluster.leader_and_followers()
         has_all_once(leader, database, followers)
-    finally:
-        cluster.end()
 
 
 @pytest.mark.parametrize("system", ["cafeteria", "hotel"])
 def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, system):
     """Each leader copies its own shard, across leader changes and node failures."""
-    cluster = Cluster(tmp_path, system, {"postgresql.url": database.url, "cluster.shards": 3}).start()
-    try:
+    with Cluster(tmp_path, system, {"postgresql.url": database.url, "cluster.shards": 3}).start() as cluster:
         first, second, third = cluster.nodes.values()
         for n in range(1, 21):
             stay = {"roomId": n, "price": 1000, "startDate": 20210505, "endDate": 20210508, "guestId": 3, "hostId": 4}
@@ -282,8 +278,6 @@ def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, sys
         wait_until(lambda: database.ask(f"SELECT count(*) AS n FROM pg_views WHERE schemaname = '{system}' AND viewname = 'events'") == [{"n": 1}], 60, "all have caught up")
         wait_until(lambda: {row["id"] for row in database.ask(f"SELECT id FROM {system}.mypages")} == {number for number, _ in all_rows(third, "mypages")}, 30, "the rows of all")
         wait_until(lambda: {row["event_offset"] for row in database.ask(f"SELECT event_offset FROM {system}.events")} == {e["offset"] for e in all_events(third)}, 30, "the events")
-    finally:
-        cluster.end()
 
 
 def test_shards_that_begin_their_copies_at_the_same_time_do_not_fail(tmp_path, database):
