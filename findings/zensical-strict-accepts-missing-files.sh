@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# A strict build of Zensical 0.1.6 fails for a link to a missing page, but not for a missing picture or another missing file. MkDocs 1.6.1,
-# whose configuration it reads, fails for all three. So a project that moves to Zensical loses these checks without a warning.
+# A strict build of Zensical 0.1.6 fails for a link to a missing page or picture, but not for a link to another missing file. MkDocs 1.6.1,
+# whose configuration it reads, fails for all three. So a project that moves to Zensical loses this check without a warning.
 #
 # Needs Python 3.11 with venv. Exits with 1 when this has changed. Seen on 2027-01-02:
 seen='[a](missing.md): mkdocs fails, zensical fails
-![a](missing.png): mkdocs fails, zensical passes
+![a](missing.png): mkdocs fails, zensical fails
 [a](missing.cpp): mkdocs fails, zensical passes
 [a](index.md): mkdocs passes, zensical passes'
 set -euo pipefail

@@ -58,7 +58,7 @@ value step_builder::folded(const value& state, const std::vector<value>& events)
   return {*context_.state, std::move(next)};
 }
 
-bool step_builder::satisfies(const std::function<bool(const void* state)>& predicate, const value& state) const {
+bool step_builder::satisfies(const state_predicate& predicate, const value& state) const {
   return predicate && run([&] { return predicate(state.data()); });
 }
 

@@ -38,7 +38,7 @@ class step_builder {
   /// `inputs.local`, `inputs.exists` and `inputs.settings` are set here.
   result<outcome> decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const;
   value folded(const value& state, const std::vector<value>& events) const;
-  bool satisfies(const std::function<bool(const void* state)>& predicate, const value& state) const;
+  bool satisfies(const state_predicate& predicate, const value& state) const;
   std::string key_of(const context_declaration& receiver, const value& command) const;
 
   /// The messages for the decision's timers and calls. `r` has only its head, here and below.

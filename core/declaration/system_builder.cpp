@@ -92,6 +92,21 @@ void detail::add_verb(resource_declaration& r, verb on, std::string_view status_
   (on == verb::action ? v.action : v.status) = status_or_action;
 }
 
+void detail::add_handlers(context_declaration& c, std::initializer_list<command_handler> commands,
+                          std::initializer_list<event_handler> events) {
+  c.commands.insert(c.commands.end(), commands);
+  c.events.insert(c.events.end(), events);
+}
+
+void detail::add_types(std::vector<const record_type*>& list, std::initializer_list<const record_type*> types) {
+  list.insert(list.end(), types);
+}
+
+void detail::add_entry(book_declaration& b, const record_type& event, book_side side, decltype(book_entry::amount)&& amount,
+                       decltype(book_entry::number)&& number) {
+  b.entries.push_back({&event, side, std::move(amount), std::move(number)});
+}
+
 void detail::add_projection(view_declaration& v, const record_type& event, decltype(projection_declaration::apply)&& apply) {
   v.projections.push_back({&event, std::move(apply)});
 }
@@ -104,8 +119,7 @@ reaction_base& reaction_base::operator=(const reaction_base&) = default;
 reaction_base::~reaction_base() = default;
 
 template <class Made>
-std::function<Made(const void*, const event_meta&)> reaction_base::with_condition(
-    std::function<Made(const void*, const event_meta&)> make) const {
+callback<Made(const void*, const event_meta&)> reaction_base::with_condition(callback<Made(const void*, const event_meta&)> make) const {
   if (!applies_) return make;
   system_->log.withdraw(unused_condition_);
   return [make = std::move(make), applies = applies_](const void* e, const event_meta& m) { return applies(e) ? make(e, m) : Made(); };
@@ -130,7 +144,7 @@ void reaction_base::set_receiver(std::size_t policy, decltype(policy_declaration
     system_->log.report("a policy of '" + std::string(event_->name) + "' has at twice; keep one");
 }
 
-void reaction_base::add_condition(std::function<bool(const void* event)>&& test) {
+void reaction_base::add_condition(callback<bool(const void* event)>&& test) {
   if (applies_) {
     system_->log.withdraw(unused_condition_);
     applies_ = [earlier = applies_, later = std::move(test)](const void* e) { return earlier(e) && later(e); };
@@ -148,6 +162,50 @@ std::vector<policy_command> reaction_base::as_commands(value&& command) {
 }
 
 }  // namespace detail
+
+service_builder& service_builder::secret(std::string name, std::string meaning) {
+  self().secrets.push_back({std::move(name), std::move(meaning), true});
+  return *this;
+}
+
+service_builder& service_builder::webhook_secret(std::string name, std::string meaning) {
+  self().secrets.push_back({std::move(name), std::move(meaning), false});
+  return *this;
+}
+
+service_builder& service_builder::authorized_by(std::function<std::vector<http_header>(const service_secrets&)> headers) {
+  once("authorized_by");
+  self().authorize = std::move(headers);
+  return *this;
+}
+
+service_builder& service_builder::used_when(std::function<bool(const system_settings&)> test) {
+  once("used_when");
+  self().is_used = std::move(test);
+  return *this;
+}
+
+service_builder& service_builder::checks_settings(std::function<std::string(const system_settings&)> check) {
+  once("checks_settings");
+  self().check_settings = std::move(check);
+  return *this;
+}
+
+service_builder& service_builder::checks_secrets(std::function<std::string(const secrets_context&)> check) {
+  once("checks_secrets");
+  self().check_secrets = std::move(check);
+  return *this;
+}
+
+service_builder& service_builder::webhook(std::string path, std::function<webhook_verdict(const webhook_context&)> read) {
+  self().webhooks.push_back({"POST", std::move(path), std::move(read)});
+  return *this;
+}
+
+service_builder& service_builder::return_url(std::string path, std::function<webhook_verdict(const webhook_context&)> read) {
+  self().webhooks.push_back({"GET", std::move(path), std::move(read)});
+  return *this;
+}
 
 system_builder::system_builder(std::string name) { system_.name = std::move(name); }
 system_builder::system_builder(const system_builder&) = default;
@@ -193,6 +251,8 @@ void system_builder::staff_roles(const std::vector<std::string>& roles) {
   system_.staff_roles.insert(system_.staff_roles.end(), roles.begin(), roles.end());
 }
 
+void system_builder::needs_module(std::string name) { system_.modules.push_back(std::move(name)); }
+void system_builder::add_event_attribute(std::string member, bool is) { system_.event_attributes.emplace_back(std::move(member), is); }
 void system_builder::setting(setting_declaration s) { system_.settings.push_back(std::move(s)); }
 
 schedule_builder system_builder::add_schedule(schedule_declaration schedule, std::string cron, std::string time_zone) {

@@ -207,8 +207,7 @@ std::string links_body(const route_table& table, std::string_view base, std::str
   return out.append("}}");
 }
 
-bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name,
-               const std::function<bool(const void* state)>& predicate) {
+bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name, const state_predicate& predicate) {
   return process::run_step({name, context.name, row.id, process::mix(row.id, row.version)}, [&] { return predicate(row.row.data()); });
 }
 

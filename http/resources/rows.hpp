@@ -56,7 +56,6 @@ std::string search_body(const resource_entry& entry, std::string_view base);
 std::string links_body(const route_table& table, std::string_view base, std::string_view path);
 
 /// Evaluates an author's predicate on the row, in a step (core/base/process/step.hpp). `name`: of the predicate or its action.
-bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name,
-               const std::function<bool(const void* state)>& predicate);
+bool satisfies(const stored_row& row, const context_declaration& context, std::string_view name, const state_predicate& predicate);
 
 }  // namespace crema::http

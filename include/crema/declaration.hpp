@@ -17,6 +17,7 @@
 #include <vector>
 
 #include <crema/builder_log.hpp>
+#include <crema/callback.hpp>
 #include <crema/decider.hpp>
 #include <crema/external/service_declaration.hpp>
 #include <crema/placement.hpp>
@@ -53,6 +54,8 @@ struct event_meta {
   std::int64_t number() const noexcept { return static_cast<std::int64_t>(id); }  ///< `id` as a signed field value
 };
 
+using state_predicate = detail::callback<bool(const void* state)>;
+
 struct command_handler {
   const record_type* type = nullptr;
   result<outcome> (*decide)(const void* state, const void* command, const given&) = nullptr;
@@ -67,7 +70,7 @@ struct event_handler {
 struct rejection_handler {
   const record_type* type = nullptr;
   const record_type* answer = nullptr;
-  std::function<value(const void* command, const rejection&)> make;
+  detail::callback<value(const void* command, const rejection&)> make;
 };
 
 /// A search over one collection: equality on all of `fields`, in order; with `up_to` the last one is an upper bound (inclusive).
@@ -109,8 +112,8 @@ struct verb_declaration {
   verb on = verb::create;
   std::string status;
   const record_type* command = nullptr;
-  std::string action{};                                  ///< for verb::action: the last path segment, "refund"
-  std::function<bool(const void* state)> is_possible{};  ///< of verb::action; empty: always
+  std::string action{};           ///< for verb::action: the last path segment, "refund"
+  state_predicate is_possible{};  ///< of verb::action; empty: always
 };
 
 /// A role's permissions on the rows of a collection. Operations without a grant are restricted to managers. See docs/access.md.
@@ -153,13 +156,13 @@ struct context_declaration {
   const record_type* state = nullptr;            ///< null likewise
   std::vector<command_handler> commands;
   std::vector<event_handler> events;
-  std::function<std::string(const value& command)> key_of;  ///< set: aggregates are found by this text, not by the sender's number
+  detail::callback<std::string(const value& command)> key_of;  ///< set: aggregates are found by this text, not by the sender's number
   /// Compute the home (placement.hpp) from a creating or keyed command, and from the state. nullopt allows any shard.
-  std::function<std::optional<std::uint64_t>(const value& command)> placement_hash;
+  detail::callback<std::optional<std::uint64_t>(const value& command)> placement_hash;
   std::vector<const record_type*> keyed_commands, placed_commands;  ///< those that `key_of` and `placement_hash` accept
   std::vector<const record_type*> asks;                             ///< the commands that its deciders may ask
   std::vector<const record_type*> overlapping;                      ///< see context_builder::overlaps
-  std::function<bool(const void* state)> archived;                  ///< set: such a state is 404 and leaves the collection
+  state_predicate archived;                                         ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;  ///< the name under which its bulkhead is configured; by default the context's name
   bool is_reference_data = false;
   bool keeps_timers_after_erasure = false;
@@ -168,7 +171,7 @@ struct context_declaration {
   stored_id id{};                                         ///< of stored_name; set by system_declaration::identify()
   bool is_removed = false;                                ///< declared only so that the journal can be read
   std::optional<service_declaration> service;             ///< set: it stands for an external service, and has no aggregates
-  std::function<bool(const void* state)> is_pending;      ///< set: a client can wait until this is false (Prefer: wait)
+  state_predicate is_pending;                             ///< set: a client can wait until this is false (Prefer: wait)
   std::function<bool(const system_settings&)> used_when;  ///< empty: always
   std::uint32_t version = 1;                              ///< of `evolve` and `archived`: see context_builder::version
   std::optional<parent_declaration> parent;               ///< set: each of `placed_commands` creates a child
@@ -202,9 +205,9 @@ struct policy_declaration {
   const record_type* event = nullptr;
   const record_type* command = nullptr;
   std::uint16_t receiver = 0;  ///< index of the context that handles `command`
-  std::function<std::vector<policy_command>(const void* event, const event_meta&)> make;
+  detail::callback<std::vector<policy_command>(const void* event, const event_meta&)> make;
   /// The receiver's number. Empty: the sender's number, or the receiver's key.
-  std::function<std::uint64_t(const void* event, const void* command)> to;
+  detail::callback<std::uint64_t(const void* event, const void* command)> to;
 
   /// The commands that the recorded event causes, in order. There may be none.
   std::vector<policy_command> commands_for(const void* recorded, const event_meta& meta) const;
@@ -215,8 +218,8 @@ struct policy_declaration {
 struct sweep_declaration {
   const record_type* event = nullptr;
   const record_type* command = nullptr;
-  std::function<value(const void* event, const event_meta&)> make;  ///< an empty value: nothing is sent
-  std::string finder;                                               ///< of the context that handles `command`
+  detail::callback<value(const void* event, const event_meta&)> make;  ///< an empty value: nothing is sent
+  std::string finder;                                                  ///< of the context that handles `command`
   /// One for each parameter of the finder. A time is its milliseconds, a day yyyymmdd, and a literal its name or position.
   std::vector<std::function<setting_value(const void* command)>> arguments;
   std::uint16_t receiver = 0;  ///< index of the context; set by system_builder::build()
@@ -247,7 +250,7 @@ struct notification {
 struct notification_declaration {
   const record_type* event = nullptr;
   std::uint16_t context = 0;  ///< delivery pauses while this context is stopped
-  std::function<std::optional<notification>(const void* event, const event_meta&)> make;
+  detail::callback<std::optional<notification>(const void* event, const event_meta&)> make;
 };
 
 /// The rows of one view while an event is applied. Row ids are positive.
@@ -330,7 +333,7 @@ class rows {
 
 struct projection_declaration {
   const record_type* event = nullptr;
-  std::function<void(row_store&, const void* event, const event_meta&)> apply;
+  detail::callback<void(row_store&, const void* event, const event_meta&)> apply;
 };
 
 /// Named after the methods of view_builder. The values are part of a view's fingerprint.
@@ -388,8 +391,8 @@ enum class book_side : std::uint8_t { left, right };
 struct book_entry {
   const record_type* event = nullptr;
   book_side side = book_side::left;
-  std::function<std::int64_t(const void* event)> amount{};   ///< a negative amount is subtracted
-  std::function<std::uint64_t(const void* event)> number{};  ///< empty: that of the aggregate which recorded the event
+  detail::callback<std::int64_t(const void* event)> amount{};   ///< a negative amount is subtracted
+  detail::callback<std::uint64_t(const void* event)> number{};  ///< empty: that of the aggregate which recorded the event
 };
 
 /// A double-entry consistency check. Events add amounts to, or subtract them from, the left or right side, under an aggregate's number.

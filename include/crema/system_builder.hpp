@@ -49,6 +49,10 @@ void add_index(resource_declaration& r, positions fields);
 void add_sum(resource_declaration& r, std::string_view name, std::string_view finder, positions group_by, builder_log& log);
 void add_grant(resource_declaration& r, std::string_view role, std::optional<std::size_t> own, std::vector<std::string>&& operations);
 void add_verb(resource_declaration& r, verb on, std::string_view status_or_action, const record_type& command);
+void add_handlers(context_declaration& c, std::initializer_list<command_handler> commands, std::initializer_list<event_handler> events);
+void add_types(std::vector<const record_type*>& list, std::initializer_list<const record_type*> types);
+void add_entry(book_declaration& b, const record_type& event, book_side side, decltype(book_entry::amount)&& amount,
+               decltype(book_entry::number)&& number);
 void add_projection(view_declaration& v, const record_type& event, decltype(projection_declaration::apply)&& apply);
 
 /// The record type of a member, or of its items.
@@ -202,14 +206,14 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// Commands that decide(const State&, const Command&, const given&) takes.
   template <record... Command>
   context_builder& handles() {
-    (self().commands.push_back({&type_of<Command>(), &decide_erased<Command>}), ...);
+    detail::add_handlers(self(), {{&type_of<Command>(), &decide_erased<Command>}...}, {});
     return *this;
   }
   /// Events that evolve(State&, const Event&) folds.
   template <record... Event>
   context_builder& records() {
     static_assert(!(evolves_by_a_part<State, Event> || ...), "an evolve takes what several events share: write it for each event itself");
-    (self().events.push_back(handler_of<Event>()), ...);
+    detail::add_handlers(self(), {}, {handler_of<Event>()...});
     return *this;
   }
   /// If the rule of its receiver rejects a Command that one of these aggregates has told, that aggregate gets an Answer, and there is no
@@ -278,7 +282,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// rejected. An aggregate then also has the URL /COLLECTION/key/KEY.
   template <record... Command, class Key>
   requires(sizeof...(Command) > 0) context_builder& keyed_by(Key key) {
-    (self().keyed_commands.push_back(&type_of<Command>()), ...);
+    detail::add_types(self().keyed_commands, {&type_of<Command>()...});
     self().key_of = [key, earlier = std::move(self().key_of)](const value& c) {
       std::string text;
       const bool is_listed = ((c.as<Command>() != nullptr ? (text = std::invoke(key, *c.as<Command>()), true) : false) || ...);
@@ -310,7 +314,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// Declares the commands that this context's deciders ask. The partners may live in any shard.
   template <record... Command>
   context_builder& asks() {
-    (self().asks.push_back(&type_of<Command>()), ...);
+    detail::add_types(self().asks, {&type_of<Command>()...});
     return *this;
   }
   /// Lets these commands be handled while other chains have pending steps of them, so that a popular aggregate does not wait for their
@@ -318,7 +322,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   /// that no asker depends on a running total in their replies. Each may be decided again when it commits. See docs/transactions.md.
   template <record... Command>
   context_builder& overlaps() {
-    (self().overlapping.push_back(&type_of<Command>()), ...);
+    detail::add_types(self().overlapping, {&type_of<Command>()...});
     return *this;
   }
   /// Lets deciders in any shard read all of these aggregates without a message (given::all). Use it for small data that rarely changes.
@@ -383,7 +387,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
   context_builder& with_placement(Home home) {
     static_assert(sizeof...(Command) > 0, "name the commands that create or address the aggregate: placed_by<place_order>(…)");
     this->once("placed_by or lives_with");
-    (self().placed_commands.push_back(&type_of<Command>()), ...);
+    detail::add_types(self().placed_commands, {&type_of<Command>()...});
     self().placement_hash = [home](const value& c) {
       std::optional<std::uint64_t> found;
       (void)((c.as<Command>() != nullptr ? (found = home(*c.as<Command>()), true) : false) || ...);
@@ -508,18 +512,18 @@ class reaction_base {
                  decltype(sweep_declaration::arguments)&& arguments) const;
   void add_notification(std::string_view context, decltype(notification_declaration::make)&& make) const;
   void set_receiver(std::size_t policy, decltype(policy_declaration::to)&& to) const;
-  void add_condition(std::function<bool(const void* event)>&& test);
+  void add_condition(callback<bool(const void* event)>&& test);
   /// No command if `command` is empty.
   static std::vector<policy_command> as_commands(value&& command);
 
  private:
   template <class Made>
-  std::function<Made(const void*, const event_meta&)> with_condition(std::function<Made(const void*, const event_meta&)> make) const;
+  callback<Made(const void*, const event_meta&)> with_condition(callback<Made(const void*, const event_meta&)> make) const;
 
   system_declaration* system_;
   const record_type* event_;
-  std::function<bool(const void* event)> applies_;  ///< empty: always
-  std::size_t unused_condition_ = 0;                ///< the mistake that `applies_` is until something uses it
+  callback<bool(const void* event)> applies_;  ///< empty: always
+  std::size_t unused_condition_ = 0;           ///< the mistake that `applies_` is until something uses it
 };
 }  // namespace detail
 
@@ -747,10 +751,13 @@ class book_builder : detail::builder_base {
   }
   template <record Event, class Counted, class Number>
   void add_event(book_side side, std::int64_t sign, Counted amount, Number number) {
-    auto& e = self().entries.emplace_back(book_entry{&type_of<Event>(), side});
-    e.amount = [=](const void* event) { return sign * static_cast<std::int64_t>(std::invoke(amount, *static_cast<const Event*>(event))); };
+    decltype(book_entry::number) number_in;
     if constexpr (!std::is_null_pointer_v<Number>)
-      e.number = [=](const void* event) { return static_cast<std::uint64_t>(std::invoke(number, *static_cast<const Event*>(event))); };
+      number_in = [=](const void* e) { return static_cast<std::uint64_t>(std::invoke(number, *static_cast<const Event*>(e))); };
+    const auto amount_in = [=](const void* e) {
+      return sign * static_cast<std::int64_t>(std::invoke(amount, *static_cast<const Event*>(e)));
+    };
+    detail::add_entry(self(), type_of<Event>(), side, amount_in, std::move(number_in));
   }
 
   Amount amount_;
@@ -812,9 +819,9 @@ class system_builder {
   void staff_roles(const std::vector<std::string>& roles);
   void setting(setting_declaration s);
   /// A program without this module refuses to serve the system. A module's declare() calls it.
-  void needs_module(std::string name) { system_.modules.push_back(std::move(name)); }
+  void needs_module(std::string name);
   /// Adds a constant member to every object of the event feed, for consumers that expect it.
-  void add_event_attribute(std::string member, bool is) { system_.event_attributes.emplace_back(std::move(member), is); }
+  void add_event_attribute(std::string member, bool is);
   /// Formats HTTP responses as Spring Data REST does, for a system that replaces such a service (docs/http.md).
   void spring_compatible() { system_.is_spring_compatible = true; }
 
