@@ -116,7 +116,7 @@ class node::keys_in_flight {
  public:
   /// Returns false if the key is in flight; `on_answer` is then queued.
   bool enter(const idempotency_key& key, response_handler& on_answer) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     const auto [at, first] = under_way_.try_emplace(key.key, waiting{key.fingerprint, {}});
     if (first) return true;
     if (at->second.fingerprint == key.fingerprint)
@@ -128,13 +128,13 @@ class node::keys_in_flight {
 
   /// Returns false, without queuing, if the key is in flight.
   bool enter_alone(const idempotency_key& key) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return under_way_.try_emplace(key.key, waiting{key.fingerprint, {}}).second;
   }
 
   /// Returns the queued handlers.
   std::vector<response_handler> leave(const idempotency_key& key) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     const auto left = under_way_.extract(key.key);
     return left ? std::move(left.mapped().also) : std::vector<response_handler>();
   }
@@ -149,7 +149,7 @@ class node::keys_in_flight {
     all_callers(keys_in_flight& k, const idempotency_key& of, std::shared_ptr<const caller> c) : keys(k), key(of), first(std::move(c)) {}
     bool has_gone() const override {
       if (!first->has_gone()) return false;
-      const std::lock_guard lock(keys.mutex_);
+      const lock_guard lock(keys.mutex_);
       const auto at = keys.under_way_.find(key.key);
       return at == keys.under_way_.end() || at->second.also.empty();
     }
@@ -161,8 +161,8 @@ class node::keys_in_flight {
     std::uint64_t fingerprint = 0;
     std::vector<response_handler> also;
   };
-  std::mutex mutex_;
-  std::map<std::array<std::uint8_t, 16>, waiting> under_way_;
+  mutex mutex_;
+  std::map<std::array<std::uint8_t, 16>, waiting> under_way_ GUARDED_BY(mutex_);
 };
 
 node::node(node_dependencies given, runtime_settings settings)
@@ -738,12 +738,12 @@ void node::resolve_dead_letter(std::uint64_t id, bool replay, done_handler done)
   if (!letter) return done(taken());
   if (auto why = replay ? refuse_replay(id, *letter) : std::nullopt) return done(std::move(why));
   {
-    const std::lock_guard lock(letters_mutex_);
+    const lock_guard lock(letters_mutex_);
     if (!letters_resolved_.insert(id).second) return done(taken());
   }
   auto resolved = [this, id, tell = std::move(done)](std::optional<rejection> why) {
     if (why) {
-      const std::lock_guard lock(letters_mutex_);
+      const lock_guard lock(letters_mutex_);
       letters_resolved_.erase(id);
     }
     tell(std::move(why));

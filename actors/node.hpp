@@ -8,7 +8,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 
@@ -22,6 +21,7 @@
 #include "actors/stored_queries.hpp"
 #include "actors/supervision/node_slots.hpp"
 #include "core/base/process/lifetime_guard.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/base/telemetry/trace.hpp"
@@ -197,8 +197,9 @@ class node final : public shard_facade {
   storage::store_copier backups_;
   std::unique_ptr<view_copier> copier_;  // set if views are copied
   mutable dead_letter_counts dead_letter_counts_;
-  std::set<std::uint64_t> letters_resolved_;  // in this run: a letter that two operators resolve at the same moment is resolved once
-  std::mutex letters_mutex_;
+  std::set<std::uint64_t> letters_resolved_
+      GUARDED_BY(letters_mutex_);  // in this run: a letter that two operators resolve at the same moment is resolved once
+  mutex letters_mutex_;
   int metrics_refresh_ = 0;
 };
 

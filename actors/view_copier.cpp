@@ -86,7 +86,7 @@ void view_copier::run(const std::stop_token& stop) {
       failure_ = e.what();
     }
     if (connected_.exchange(false)) pause = first_pause;
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     stopping_.wait_for(lock, stop, pause, [] { return false; });
   }
 }
@@ -102,7 +102,7 @@ void view_copier::follow(const std::stop_token& stop) {
     view_error_.empty() ? progress_.succeed(duty_name, began_ms) : progress_.give_up(duty_name, view_error_);
     purged_ = purge;
     failure_.clear();
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     stopping_.wait_for(lock, stop, copy_every, [] { return false; });
   }
 }

@@ -5,13 +5,13 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
-#include <mutex>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/view_copy.hpp"
@@ -78,7 +78,7 @@ class view_copier {
   std::atomic<std::uint64_t> position_{0};  ///< 0: not known yet
   std::atomic<std::uint64_t> purged_{0};
   std::atomic<bool> connected_{false};
-  std::mutex mutex_;
+  mutex mutex_;
   std::condition_variable_any stopping_;
 
   telemetry::metrics& metrics_;

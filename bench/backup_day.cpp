@@ -21,14 +21,29 @@ namespace fs = std::filesystem;
 
 constexpr std::uint64_t day_s = 86'400;
 
+fs::path created(fs::path directory) {
+  fs::create_directories(directory);
+  return directory;
+}
+
 struct counting_store final : object_store {
-  explicit counting_store(const fs::path& root) : below((fs::create_directories(root), root), 0) {}
-  void put(const std::string& key, std::string bytes) override { ++requests, below.put(key, std::move(bytes)); }
-  std::string get(const std::string& key) override { return ++requests, below.get(key); }
-  std::vector<std::string> list(const std::string& folder, const std::string& after) override {
-    return ++requests, below.list(folder, after);
+  explicit counting_store(const fs::path& root) : below(created(root), 0) {}
+  void put(const std::string& key, std::string bytes) override {
+    ++requests;
+    below.put(key, std::move(bytes));
   }
-  void remove(const std::string& key) override { ++requests, below.remove(key); }
+  std::string get(const std::string& key) override {
+    ++requests;
+    return below.get(key);
+  }
+  std::vector<std::string> list(const std::string& folder, const std::string& after) override {
+    ++requests;
+    return below.list(folder, after);
+  }
+  void remove(const std::string& key) override {
+    ++requests;
+    below.remove(key);
+  }
 
   directory_store below;
   std::uint64_t requests = 0;
@@ -86,7 +101,10 @@ int main(int argc, char** argv) try {
   std::uint64_t commits = 0;
   for (auto batch = std::next(named); batch != chain.batches.end(); ++batch)
     for (const auto& [index, changes] : read_commits(source, folder, *batch))
-      if (commits++ < day_s) node->commit(changes), node->pass_second();
+      if (commits++ < day_s) {
+        node->commit(changes);
+        node->pass_second();
+      }
   if (commits < day_s) throw std::runtime_error("the source has only " + std::to_string(commits) + " commits");
 
   node.emplace(data, work / "idle", named->at_ms);

@@ -215,7 +215,10 @@ void replica::retain_after(std::uint64_t index) {
 void replica::age_retention() {
   constexpr std::uint64_t election_timeouts_min = 120;
   auto& r = *retention_;
-  if (copy_ || !r.receivers.empty()) ++r.busy_ticks, r.quiet_ticks = 0;
+  if (copy_ || !r.receivers.empty()) {
+    ++r.busy_ticks;
+    r.quiet_ticks = 0;
+  }
   const bool is_over = ++r.quiet_ticks > std::max(r.busy_ticks, election_timeouts_min * parts_.consensus.election_ticks);
   const auto status = consensus_->status();
   if (is_over || status.as != role::leader || (status.is_replicated && !copy_)) end_retention();

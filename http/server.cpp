@@ -14,6 +14,7 @@
 #include <utility>
 
 #include <crema/sender.hpp>
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/process/wake_batch.hpp"
 #include "core/base/process/watched_thread.hpp"
@@ -34,9 +35,10 @@ namespace {
   throw std::system_error(ec.value(), std::system_category(), what);
 }
 
-void check(const server_settings& s) {
+server_settings checked(server_settings s) {
   if (s.page_size_default == 0 || s.page_size_default > s.page_size_max)
     throw std::invalid_argument("http.pageSizeDefault must be from 1 to http.pageSizeMax");
+  return s;
 }
 
 fair_shares::limits share_limits_of(const server_settings& s) {
@@ -103,12 +105,12 @@ void io_loop::end() {
 
 void io_loop::hand_over(const std::shared_ptr<engine>& owner, std::function<void()> work) {
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     inbox_.push_back(std::move(work));
     if (is_woken_) return;
   }
   process::wake_batch::wake(this, [this, owner] {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     if (std::exchange(is_woken_, true)) return;
     lock.unlock();
     net::post(ioc_, [this] { run_inbox(); });
@@ -116,7 +118,7 @@ void io_loop::hand_over(const std::shared_ptr<engine>& owner, std::function<void
 }
 
 void io_loop::run_inbox() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto all = std::exchange(inbox_, {});
   is_woken_ = false;
   lock.unlock();
@@ -126,7 +128,7 @@ void io_loop::run_inbox() {
 }
 
 engine::engine(server_settings s, const std::vector<mounted>& served, telemetry::metrics& m, issuer_transport to_issuer)
-    : settings((check(s), std::move(s))),
+    : settings(checked(std::move(s))),
       budgets(m),
       systems(settings, reporting(budgets, served), std::move(to_issuer)),
       trusted(settings.trusted_proxies),
@@ -144,7 +146,7 @@ engine::engine(server_settings s, const std::vector<mounted>& served, telemetry:
 }
 
 std::shared_ptr<net::ssl::context> engine::tls() const {
-  const std::lock_guard lock(tls_mutex_);
+  const lock_guard lock(tls_mutex_);
   return tls_;
 }
 
@@ -156,7 +158,7 @@ void engine::reload_files() {
   } catch (const std::invalid_argument&) { failure = std::current_exception(); }
   {
     auto fresh = make_tls(settings);
-    const std::lock_guard lock(tls_mutex_);
+    const lock_guard lock(tls_mutex_);
     tls_ = std::move(fresh);
   }
   if (failure) std::rethrow_exception(failure);
@@ -197,7 +199,7 @@ void engine::start(bool listens, std::optional<int> inherited_socket) {
   systems.handle_other_nodes([weak = weak_from_this()](std::function<void()> work) {
     const auto self = weak.lock();
     if (!self) return;
-    const std::lock_guard lock(self->mutex_);
+    const lock_guard lock(self->mutex_);
     if (!self->stopped_) self->slow->post(std::move(work));
   });
   revocations_timer_.emplace(acceptor_->get_executor());
@@ -242,7 +244,7 @@ void engine::accept() {
 
 void engine::take(io_loop& loop, tcp_socket socket) {
   if (stopping_) return;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (sessions_.size() >= settings.connections_max) {
     lock.unlock();
     refuse(std::move(socket));
@@ -314,7 +316,7 @@ void engine::close_listener() {
 
 std::vector<std::shared_ptr<session>> engine::all_sessions() {
   std::vector<std::shared_ptr<session>> all;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& [address, weak] : sessions_)
     if (auto s = weak.lock()) all.push_back(std::move(s));
   return all;
@@ -323,7 +325,7 @@ std::vector<std::shared_ptr<session>> engine::all_sessions() {
 void engine::leave(session* s) {
   std::function<void()> done;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     sessions_.erase(s);
     if (sessions_.empty()) done = std::exchange(drained_, nullptr);
   }
@@ -345,7 +347,7 @@ void engine::drain(std::function<void()> done) {
   net::post(acceptor_->get_executor(), [self = shared_from_this(), done = std::move(done)]() mutable {
     self->close_listener();
     {
-      const std::lock_guard lock(self->mutex_);
+      const lock_guard lock(self->mutex_);
       self->drained_ = std::move(done);
     }
     for (const auto& s : self->all_sessions()) s->drain();
@@ -380,7 +382,7 @@ std::optional<fair_shares::queue> engine::queue_before(const query_pool& pool) c
 
 // On the first loop, which owns drain_timer_.
 void engine::finish_drain() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto done = std::exchange(drained_, nullptr);
   lock.unlock();
   drain_timer_->cancel();
@@ -388,7 +390,7 @@ void engine::finish_drain() {
 }
 
 void engine::stop() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const bool has_stopped = std::exchange(stopped_, true);
   lock.unlock();
   if (has_stopped || loops_.empty() || !loops_.front().runs()) return;

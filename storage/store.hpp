@@ -79,7 +79,10 @@ class cursor {
   virtual bool next() = 0;
   virtual bool prev() = 0;
   /// To the last key < `key`.
-  virtual bool seek_before(std::string_view key) { return (void)seek(key), prev(); }
+  virtual bool seek_before(std::string_view key) {
+    (void)seek(key);
+    return prev();
+  }
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;
   /// Says that the caller reads forward only, and no key ≥ `end`. The cursor may end there, and so skips no erased keys behind it.
@@ -114,7 +117,10 @@ class transaction : public snapshot {
   virtual void commit() = 0;
   /// As commit(), but where that would wait for other threads, this returns false. It then calls `wake` later, and must be called again
   /// with the same argument, on any thread.
-  virtual bool try_commit(const waker& /*wake*/) { return commit(), true; }
+  virtual bool try_commit(const waker& /*wake*/) {
+    commit();
+    return true;
+  }
 };
 
 enum class shortage : std::uint8_t {

@@ -31,7 +31,11 @@ void virtual_node::start() {
   parts.traces = traces_.get();
   parts.sink = sink;
   parts.transport = transport;
-  if (confirm_leadership) parts.confirm_leadership = [confirm = confirm_leadership](const storage::waker&) { return confirm(), true; };
+  if (confirm_leadership)
+    parts.confirm_leadership = [confirm = confirm_leadership](const storage::waker&) {
+      confirm();
+      return true;
+    };
   parts.send_to_shard = send_to_shard;
   parts.shard_map = shard_map;
   parts.is_shard_down = is_shard_down;

@@ -49,6 +49,7 @@ SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", 
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
 READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/maintenance/mend_copy.cpp", "storage/backup/restore/backup_copy.cpp")
 CORE = ("core/declaration", "core/encoding", "core/messages", "core/ports", "core/queries", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/duty.hpp", "core/base/telemetry/trace_context.hpp")
+MUTEX_HEADER = "core/base/process/mutex.hpp"  # for any layer of the engine
 
 
 class Rule:
@@ -79,7 +80,7 @@ RULES = {
     **module("notifications", [*CORE, "app/outbound", "core/base", "config"], ["OpenSSL"]),
     **module("otlp", [*CORE, "app/outbound", "core/base", "config"], ["nlohmann/json"]),
     **module("phone_numbers", ["config"], ["libphonenumber"]),
-    **module("postgresql", [*CORE, "config"], ["nlohmann/json", "libpq"]),
+    **module("postgresql", [*CORE, MUTEX_HEADER, "config"], ["nlohmann/json", "libpq"]),
     "include": Rule([], posix=False, only={"CAF": lambda path: path == "include/crema/caf.hpp"}),
     # A system may use only the public headers and its own files, like a system in another repository.
     "behaviors": Rule([], posix=False, beside=True),
@@ -130,6 +131,9 @@ PROGRAM = ("app/main.cpp", "app/cafeteria_main.cpp", "app/systems.hpp")  # the p
 
 ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|storage|testkit|web)/")
 MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
+UNCHECKED_LOCK = re.compile(r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock)\b")
+# Snapshots and transactions own these locks, and the thread safety analysis follows a lock only within a function.
+WITH_UNCHECKED_LOCKS = ("cluster/host/shared_state.", "storage/kv/lmdb/lmdb_store.cpp")
 WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 
 # The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all
@@ -175,6 +179,8 @@ def height(path):
 def judge_quoted(path, rule, name):
     if rule.beside and "/" not in name:
         return None
+    if name == MUTEX_HEADER and ENGINE.match(path) and not path.startswith("include/"):
+        return None
     if not name.startswith(rule.folders):
         return f"only {', '.join(rule.folders) or '<crema/…>'} may be included here"
     if name.startswith(rule.not_folders) and rule.not_folders:
@@ -206,11 +212,13 @@ def violations(root):
             if why:
                 line = text.count("\n", 0, match.start(2)) + 1
                 found.append(f"{path}:{line}: includes {match[2]}: {why}")
+        if folder not in ("examples", "include") and not path.startswith((MUTEX_HEADER, *WITH_UNCHECKED_LOCKS)) and (lock := UNCHECKED_LOCK.search(text)):
+            found.append(f"{path}: the thread safety analysis cannot check {lock[0]}; use {MUTEX_HEADER}")
     return found
 
 
 class Layering(unittest.TestCase):
-    def test_every_include_is_allowed(self):
+    def test_every_include_and_lock_is_allowed(self):
         found = violations(ROOT)
         self.assertFalse(found, "\n" + "\n".join(found))
 
@@ -309,6 +317,9 @@ class Canaries(unittest.TestCase):
 
     def test_a_violation_names_file_line_and_include(self):
         self.assertIn("http/connection/session.cpp:3: includes caf/actor.hpp", self.found("http/connection/session.cpp", "<caf/actor.hpp>")[0])
+
+    def test_a_standard_mutex_is_found(self):
+        self.assertIn("cannot check std::shared_mutex", self.found("actors/node.cpp", "<shared_mutex>\nstd::shared_mutex m;")[0])
 
     def test_allowed_includes_are_not(self):
         for path, include in [

@@ -35,7 +35,7 @@ jobs:
           cmake build/asan -DCREMA_FUZZ_SECONDS=240
           ctest --test-dir build/asan --output-on-failure --no-tests=error -R '^fuzz: ' -j 2
 
-  lint: # clang-format, clang-tidy and the layering
+  lint: # clang-format, clang-tidy with the thread safety analysis, and the layering
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container: debian:12

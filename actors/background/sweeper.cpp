@@ -140,7 +140,10 @@ class sweeper : public base_actor {
   // False: the finder is still being built.
   bool add_page(const storage::snapshot& now, const storage::stored_message& sweep, storage::journal_record& r) const {
     const auto* const declared = declaration_of(sweep);
-    if (declared == nullptr) return give_up(sweep, r), true;
+    if (declared == nullptr) {
+      give_up(sweep, r);
+      return true;
+    }
     shared_.duties.succeed(duty_names::sweeps(context_.name), shared_.time.steady_ms());
     const auto& resource = *context_.resource;
     const auto finder = std::ranges::find(resource.finders, declared->finder, &finder_declaration::name);

@@ -4,7 +4,6 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <deque>
 #include <limits>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,6 +14,7 @@
 #include "actors/messaging/circuit_breaker.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "core/base/process/backoff.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
@@ -61,18 +61,18 @@ class return_address {
  public:
   explicit return_address(caf::actor to) : to_(std::move(to)) {}
   void close() {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     to_ = nullptr;
   }
   template <class Message>
   void tell(Message m) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (to_) send_to(to_, std::move(m));
   }
 
  private:
-  std::mutex mutex_;
-  caf::actor to_;
+  mutex mutex_;
+  caf::actor to_ GUARDED_BY(mutex_);
 };
 
 // One attempt of a call that is ready or in flight.

@@ -6,13 +6,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
 
 #include "actors/entity/mailbox.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::actors {
 
@@ -53,7 +53,7 @@ class actor_survey {
 
   std::uint64_t only() const noexcept { return only_; }
   void add(part p) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     parts_.push_back(std::move(p));
   }
   static void keep_worst(std::vector<actor>& all) {
@@ -65,8 +65,8 @@ class actor_survey {
  private:
   const std::uint64_t only_;
   const std::function<void(std::vector<part>)> done_;
-  std::mutex mutex_;
-  std::vector<part> parts_;
+  mutex mutex_;
+  std::vector<part> parts_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::actors

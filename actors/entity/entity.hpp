@@ -195,7 +195,7 @@ class entity : public base_actor {
   void release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after);
   bool wakes_pending_aggregate(const storage::journal_record& r) const;
   void note_appended(delivery& d, const storage::record_ptr& written, std::uint64_t last_sequence);
-  storage::record_ptr consume(delivery& d, std::shared_ptr<storage::journal_record> r);
+  storage::record_ptr consume_by(delivery& d, std::shared_ptr<storage::journal_record> r);
   void record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
   void depend_on_own_records(delivery& d) const noexcept;
 

@@ -24,7 +24,7 @@ void entity::store_dead_letter(delivery& d, const rejection& why) {
   assert_that(d.is_durable(), "a rejection is stored only if no caller can receive it");
   const auto r = make_record(d, shared_.records.now());
   r->dead_lettered = dead_letter_of(d, why.detail, 1, who_.guard.where, r->at);
-  if (!consume(d, r)) return;
+  if (!consume_by(d, r)) return;
   ++shared_.contexts[declaration().index].dead_letters;
   telemetry::log(telemetry::level::error,
                  with_program_name("a message was rejected by its rule and went to the dead letters; see: crema deadletters list"),
@@ -48,7 +48,7 @@ void entity::answer_sender(delivery& d, const rejection_handler& handler, const 
   m.ref.where = shared_.locations.lane_to(m.to, shared_.locations.shard_of(m.to));
   const auto r = make_record(d, shared_.records.now());
   r->messages.push_back(std::move(m));
-  consume(d, r);
+  consume_by(d, r);
 }
 
 void entity::refuse(const delivery_ptr& d, rejection why) {

@@ -40,7 +40,8 @@ class thread_share {
     return &counts[process::mix(process::mix(sender, context), 0) >> (64 - index_bits)];
   }
 
-  std::atomic<int>*own_ = nullptr, *of_address_ = nullptr;
+  std::atomic<int>* own_ = nullptr;
+  std::atomic<int>* of_address_ = nullptr;
 };
 
 }  // namespace crema::actors

@@ -4,12 +4,12 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <utility>
 
 #include "actors/messaging/ask_message.hpp"
 #include "core/base/process/assertion.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log.hpp"
 
 namespace crema::actors {
@@ -40,15 +40,15 @@ class waiting_replies {
 
   std::uint64_t incarnation() const noexcept { return incarnation_; }
   void begin(shard_id from, ask_id ask) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     in_progress_.emplace(from, ask);
   }
   bool is_in_progress(shard_id from, ask_id ask) const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return in_progress_.contains({from, ask});
   }
   void add(reply r) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     replies_.push_back(std::move(r));
   }
 
@@ -56,9 +56,9 @@ class waiting_replies {
   // ask overtakes the reply.
   void send_durable(std::uint64_t passed_barrier = 0) {
     items_by_shard all;
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     passed_barrier_ = std::max(passed_barrier_, passed_barrier);
-    replies_.remove_if([&, durable = shared_.journal.durable()](reply& r) {
+    replies_.remove_if([&, durable = shared_.journal.durable()](reply& r) REQUIRES(mutex_) {
       if (r.barrier > passed_barrier_ && (r.sequence == 0 || r.sequence >= durable)) return false;
       assert_that(r.sequence < durable, "a vote leaves only after its intents are durable");
       if (r.chain && r.chain->awaited_votes > 0) return false;
@@ -82,10 +82,10 @@ class waiting_replies {
  private:
   const ask_server_dependencies shared_;
   const std::uint64_t incarnation_;
-  mutable std::mutex mutex_;
-  std::set<std::pair<shard_id, ask_id>> in_progress_;  // the asks that were taken, until their replies have left
-  std::list<reply> replies_;
-  std::uint64_t passed_barrier_ = 0;
+  mutable mutex mutex_;
+  std::set<std::pair<shard_id, ask_id>> in_progress_ GUARDED_BY(mutex_);  // the asks that were taken, until their replies have left
+  std::list<reply> replies_ GUARDED_BY(mutex_);
+  std::uint64_t passed_barrier_ GUARDED_BY(mutex_) = 0;
 };
 
 class ask_server : public base_actor {

@@ -8,10 +8,10 @@ namespace crema::actors {
 std::map<dead_letter_counts::key, dead_letter_counts::count> dead_letter_counts::update(const storage::snapshot& now,
                                                                                         const type_catalog& types) {
   constexpr int letters_read_max = 1000;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto at = now.open(storage::table::deadletters);
   auto left = letters_read_max;
-  const auto read_to_end = [&] {
+  const auto read_to_end = [&]() REQUIRES(mutex_) {
     bool there = at->seek(next_key_);
     for (; there && left > 0; there = at->next(), --left) {
       next_key_ = std::string(at->key()) + '\0';

@@ -2,10 +2,10 @@
 
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <string>
 
 #include <crema/record.hpp>
+#include "core/base/process/mutex.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -29,10 +29,10 @@ class dead_letter_counts {
   std::map<key, count> update(const storage::snapshot& now, const type_catalog& types);
 
  private:
-  std::mutex mutex_;
-  std::map<key, count> counts_;
-  std::uint64_t read_ = 0;
-  std::string next_key_;
+  mutex mutex_;
+  std::map<key, count> counts_ GUARDED_BY(mutex_);
+  std::uint64_t read_ GUARDED_BY(mutex_) = 0;
+  std::string next_key_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::actors

@@ -7,7 +7,7 @@
 namespace crema::actors {
 
 void actor_clock::schedule_message(time_point at, caf::strong_actor_ptr receiver, caf::mailbox_element_ptr content) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto added = waiting_.emplace(at, std::pair(std::move(receiver), std::move(content)));
   if (added != waiting_.begin()) return;
   lock.unlock();
@@ -20,13 +20,13 @@ void actor_clock::refuse() { throw std::logic_error("only messages to an actor c
 
 void actor_clock::cancel_all() {
   decltype(waiting_) dropped;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   dropped.swap(waiting_);
 }
 
 process::instant actor_clock::deliver_due() {
   for (const auto until = now();;) {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     if (waiting_.empty()) return process::event_loop::when_woken;
     if (waiting_.begin()->first > until) return waiting_.begin()->first;
     auto [receiver, content] = std::move(waiting_.extract(waiting_.begin()).mapped());

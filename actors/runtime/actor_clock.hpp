@@ -6,10 +6,10 @@
 #include <caf/mailbox_element.hpp>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "core/base/process/loop_pool.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::actors {
 
@@ -35,8 +35,8 @@ class actor_clock final : public caf::actor_clock {
   static void refuse();
   process::instant deliver_due();
 
-  std::mutex mutex_;  // no message is destroyed under it: its destructor may send another
-  std::multimap<time_point, std::pair<caf::strong_actor_ptr, caf::mailbox_element_ptr>> waiting_;
+  mutex mutex_;  // no message is destroyed under it: its destructor may send another
+  std::multimap<time_point, std::pair<caf::strong_actor_ptr, caf::mailbox_element_ptr>> waiting_ GUARDED_BY(mutex_);
   const std::unique_ptr<process::event_loop> loop_;
 };
 

@@ -6,23 +6,23 @@
 namespace crema::actors {
 
 commit_rounds::member commit_rounds::add(journal_port journal) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return members_.insert(members_.end(), state{std::move(journal)});
 }
 
 void commit_rounds::remove(member m) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   stop_awaiting(*m);
   members_.erase(m);
 }
 
 bool commit_rounds::includes(member m) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return m->round != 0;
 }
 
 process::instant commit_rounds::enter(member m, process::instant now) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (m->round != 0) return now;
   m->is_waiting = awaited_ > 0 && now < deadline_;
   if (m->is_waiting) return deadline_;
@@ -42,7 +42,7 @@ process::instant commit_rounds::enter(member m, process::instant now) {
 
 void commit_rounds::leave(member m, process::instant now) {
   constexpr int samples = 8;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (m->round == 0) return;
   stop_awaiting(*m);
   m->round = 0;

@@ -10,9 +10,9 @@
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <mutex>
 
 #include "core/base/process/event_loop.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::actors {
 
@@ -48,15 +48,15 @@ class commit_rounds {
   void leave(member m, process::instant now);
 
  private:
-  void stop_awaiting(const state& s);
-  process::instant::duration wait_limit() const;
+  void stop_awaiting(const state& s) REQUIRES(mutex_);
+  process::instant::duration wait_limit() const REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;
-  std::list<state> members_;
-  std::uint64_t round_ = 0;
-  std::size_t awaited_ = 0;  // commits of this round
-  process::instant deadline_;
-  process::instant::duration usual_{0};  // a moving average of the commits' times
+  mutable mutex mutex_;
+  std::list<state> members_ GUARDED_BY(mutex_);
+  std::uint64_t round_ GUARDED_BY(mutex_) = 0;
+  std::size_t awaited_ GUARDED_BY(mutex_) = 0;  // commits of this round
+  process::instant deadline_ GUARDED_BY(mutex_);
+  process::instant::duration usual_ GUARDED_BY(mutex_){0};  // a moving average of the commits' times
 };
 
 }  // namespace crema::actors

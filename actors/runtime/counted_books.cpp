@@ -42,7 +42,7 @@ counted_books::counted_books(const locator& locations, const type_catalog& types
 }
 
 void counted_books::resume() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   catch_up();
   log_.seek(log_.position());
   // Any other shard may have counted what this one has lost. It learns of that when it asks.
@@ -51,7 +51,7 @@ void counted_books::resume() {
 }
 
 bool counted_books::read_journal(timestamp now) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   catch_up();  // before taking the snapshot, so that no commit is missed
   if (log_.is_behind()) {
     const auto some = log_.read(*store_.read(), counted_records_per_turn);
@@ -63,18 +63,20 @@ bool counted_books::read_journal(timestamp now) {
 
 bool counted_books::add(const committed_batch_ptr& batch) {
   {
-    const std::lock_guard lock(waiting_mutex_);
+    const lock_guard lock(waiting_mutex_);
     waiting_.push_back(batch);
   }
-  if (const std::unique_lock unused(mutex_, std::try_to_lock); unused) catch_up();
+  if (mutex_.try_lock()) {
+    const lock_guard lock(mutex_, std::adopt_lock);
+    catch_up();
+  }
   return !has_updates_.exchange(true);
 }
 
-// Requires mutex_.
 void counted_books::catch_up() {
   std::vector<committed_batch_ptr> some;
   {
-    const std::lock_guard lock(waiting_mutex_);
+    const lock_guard lock(waiting_mutex_);
     some.swap(waiting_);
   }
   for (auto& batch : some) {
@@ -84,7 +86,6 @@ void counted_books::catch_up() {
   }
 }
 
-// Requires mutex_.
 void counted_books::start_over(bool ungroups) {
   sums_.clear(ungroups);
   log_.seek(1);
@@ -93,13 +94,14 @@ void counted_books::start_over(bool ungroups) {
   if (!peers_.empty()) peers_[shard_].has_more = false;
 }
 
-template <class Count>
-void counted_books::count_events(const storage::journal_record& r, const Count& count) {
+void counted_books::count_events(const storage::journal_record& r, const book_sums::entry_filter& filter) {
   const process::critical_section under_lock;
   for (const auto& e : r.events) try {
       process::run_step(
-          {e.type().name, "the books", 0, process::mix(process::mix(static_cast<std::uint64_t>(r.at.ms), r.subject.id), r.sequence)},
-          [&] { count(e); });
+          {e.type().name, "the books", 0, process::mix(process::mix(static_cast<std::uint64_t>(r.at.ms), r.subject.id), r.sequence)}, [&] {
+            mutex_.assume_held();
+            filter ? sums_.count(e, r.subject.id, r.at, filter) : sums_.count(e, r.subject.id, r.at);
+          });
     } catch (const std::exception& why) {  // a book's own function must not end the journal's thread
       telemetry::log(telemetry::level::error, "the books skip an unreadable event", {{"error", why.what()}});
     }
@@ -119,25 +121,26 @@ shard_id counted_books::home_of(const book_declaration& of, const book_entry& en
 [[gnu::flatten]] void counted_books::count_own(const storage::journal_record& r) {
   at_ = r.at;
   if (r.events.empty()) return;
-  if (peers_.empty()) return count_events(r, [&](const value& e) { sums_.count(e, r.subject.id, r.at); });
-  const book_sums::entry_filter is_here = [this, &r](const book_declaration& of, const book_entry& entry, std::uint64_t number) {
-    const auto home = home_of(of, entry, number, shard_);
-    if (home != shard_) peers_[home].note_owed(r.sequence);
-    return home == shard_;
-  };
-  count_events(r, [&](const value& e) { sums_.count(e, r.subject.id, r.at, is_here); });
+  if (peers_.empty()) return count_events(r);
+  const book_sums::entry_filter is_here = [this, &r](const book_declaration& of, const book_entry& entry, std::uint64_t number)
+                                              REQUIRES(mutex_) {
+                                                const auto home = home_of(of, entry, number, shard_);
+                                                if (home != shard_) peers_[home].note_owed(r.sequence);
+                                                return home == shard_;
+                                              };
+  count_events(r, is_here);
 }
 
 std::uint64_t counted_books::changes() {
   has_updates_ = false;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   catch_up();
   return log_.position() + foreign_pieces_;
 }
 
 // While a number is out of balance, only the other shards can tell that its amounts are missing, rather than late.
 counted_books::exchange counted_books::next_exchange(shard_id with) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& p = peers_[with];
   if (with == shard_) return {};
   exchange next{std::nullopt, p.confirmed < p.owed_before};
@@ -152,16 +155,19 @@ counted_books::exchange counted_books::next_exchange(shard_id with) {
 
 std::optional<journal_request> counted_books::receive(shard_id from, const journal_piece& piece) {
   const auto records = piece.decode_records(from, types_);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (from >= peers_.size() || from == shard_) return std::nullopt;
   auto& p = peers_[from];
   if (piece.position == 0) return request_for(p);  // which also confirms what is counted
   if (piece.position != p.position) return std::nullopt;
-  if (piece.reports_loss()) return start_over(), std::nullopt;
+  if (piece.reports_loss()) {
+    start_over();
+    return std::nullopt;
+  }
   const book_sums::entry_filter is_here = [&](const book_declaration& of, const book_entry& entry, std::uint64_t number) {
     return home_of(of, entry, number, from) == shard_;
   };
-  for (const auto& r : records) count_events(*r, [&](const value& e) { sums_.count(e, r->subject.id, r->at, is_here); });
+  for (const auto& r : records) count_events(*r, is_here);
   if (!records.empty()) ++foreign_pieces_;
   p.position = piece.next;
   p.has_more = !piece.is_last();
@@ -172,7 +178,6 @@ std::optional<journal_request> counted_books::receive(shard_id from, const journ
   return next;
 }
 
-// Requires mutex_.
 bool counted_books::has_amount_for(shard_id to, const storage::raw_record& raw) {
   const auto& recent = peers_[to].recent;
   if (!recent.empty() && raw.sequence >= recent.front() && raw.sequence < log_.position())
@@ -188,12 +193,12 @@ bool counted_books::has_amount_for(shard_id to, const storage::raw_record& raw) 
     has_one = has_one || home_of(of, entry, number, shard_) == to;
     return false;
   };
-  count_events(r, [&](const value& e) { sums_.count(e, r.subject.id, r.at, only_looks); });
+  count_events(r, only_looks);
   return has_one;
 }
 
 std::optional<journal_piece> counted_books::serve(shard_id to, const journal_request& request) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   catch_up();
   const bool has_same_books = to < peers_.size() && request.digest == digest_;
   if (has_same_books && log_.is_behind()) return std::nullopt;
@@ -208,7 +213,7 @@ std::optional<journal_piece> counted_books::serve(shard_id to, const journal_req
   storage::journal_follower log(types_, request.position);
   log.skip_damage([](const std::exception&) {});  // the other shard's book then lacks these amounts
   auto left = counted_records_per_turn;
-  const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
+  const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) REQUIRES(mutex_) {
     if (left == 0 && !storage::has_read_lost_records(*now, raw.sequence)) return false;  // as in journal_server
     left -= std::min<std::size_t>(left, 1);
     if (!has_same_books || has_amount_for(to, raw)) piece.add(raw.sequence, raw.partition, raw.body);
@@ -220,7 +225,7 @@ std::optional<journal_piece> counted_books::serve(shard_id to, const journal_req
 }
 
 counted_books::view counted_books::look(timestamp now, std::chrono::seconds pending, std::size_t listed_max) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   catch_up();
   timestamp broken_before{now.ms - std::chrono::milliseconds(pending).count()};
   if (began_.ms == 0 || began_.ms >= broken_before.ms) broken_before = {};
@@ -236,7 +241,7 @@ counted_books::view counted_books::look(timestamp now, std::chrono::seconds pend
 }
 
 bool counted_books::has_caught_up(std::vector<std::uint64_t>& owed) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   catch_up();
   if (log_.is_behind()) return false;
   for (auto i = owed.size(); i < peers_.size(); ++i) owed.push_back(peers_[i].owed_before);
@@ -247,7 +252,7 @@ bool counted_books::has_caught_up(std::vector<std::uint64_t>& owed) {
 
 std::optional<std::vector<book_sums::number_difference>> counted_books::compare(std::vector<book_sums::number_difference> numbers,
                                                                                 bool accepts) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (auto& n : numbers) {
     const auto amount = sums_.difference_of(n.book, n.number);
     if (!amount) {
@@ -256,14 +261,14 @@ std::optional<std::vector<book_sums::number_difference>> counted_books::compare(
     }
     n.amount = *amount;
   }
-  std::erase_if(numbers, [&](const auto& n) { return n.amount == sums_.accepted_of(n.book, n.number); });
+  std::erase_if(numbers, [&](const auto& n) REQUIRES(mutex_) { return n.amount == sums_.accepted_of(n.book, n.number); });
   if (accepts)
     for (const auto& n : numbers) sums_.accept(n);
   return numbers;
 }
 
 storage::stored_books counted_books::checkpoint() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return {log_.position(), at_, {peers_.begin(), peers_.end()}, sums_.encode()};
 }
 

@@ -11,13 +11,13 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <vector>
 
 #include "actors/runtime/journal.hpp"
 #include "actors/runtime/journal_message.hpp"
 #include "actors/runtime/locator.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/queries/book_sums.hpp"
 #include "storage/store.hpp"
 #include "storage/tables/stored_books.hpp"
@@ -45,7 +45,7 @@ class counted_books {
     std::optional<journal_request> request;
     bool has_amounts = false;  ///< for that shard, which has not confirmed them
   };
-  shard_id peers() const noexcept { return static_cast<shard_id>(peers_.size()); }
+  shard_id peers() const noexcept { return peer_count_; }
   exchange next_exchange(shard_id with);
   /// Returns the next request, or the confirmation of the last piece. Throws decode_error.
   std::optional<journal_request> receive(shard_id from, const journal_piece& piece);
@@ -83,29 +83,29 @@ class counted_books {
     void note_owed(std::uint64_t sequence);
   };
 
-  void start_over(bool ungroups = false);
-  void count_own(const storage::journal_record& r);
-  template <class Count>
-  static void count_events(const storage::journal_record& r, const Count& count);
+  void start_over(bool ungroups = false) REQUIRES(mutex_);
+  void count_own(const storage::journal_record& r) REQUIRES(mutex_);
+  void count_events(const storage::journal_record& r, const book_sums::entry_filter& filter = {}) REQUIRES(mutex_);
   shard_id home_of(const book_declaration& of, const book_entry& entry, std::uint64_t number, shard_id recorder) const;
-  bool has_amount_for(shard_id to, const storage::raw_record& raw);
-  journal_request request_for(const peer& p) const { return {journal_reader_id::books, p.position, 0, digest_}; }
-  void catch_up();
+  bool has_amount_for(shard_id to, const storage::raw_record& raw) REQUIRES(mutex_);
+  journal_request request_for(const peer& p) const REQUIRES(mutex_) { return {journal_reader_id::books, p.position, 0, digest_}; }
+  void catch_up() REQUIRES(mutex_);
 
   const locator& locations_;
   const type_catalog& types_;
   const storage::store& store_;
   const shard_id shard_ = locations_.settings.place.shard;
-  std::mutex mutex_;  // guards the sums; locked before the other mutex
-  book_sums sums_;
-  storage::journal_follower log_;
-  timestamp at_, began_;     // 0: not yet
-  std::vector<peer> peers_;  // by shard; empty unless amounts may cross shards
-  std::uint64_t digest_ = 0, foreign_pieces_ = 0;
+  mutex mutex_ ACQUIRED_BEFORE(waiting_mutex_);
+  book_sums sums_ GUARDED_BY(mutex_);
+  storage::journal_follower log_ GUARDED_BY(mutex_);
+  timestamp at_ GUARDED_BY(mutex_), began_ GUARDED_BY(mutex_);  // 0: not yet
+  std::vector<peer> peers_ GUARDED_BY(mutex_);                  // by shard; empty unless amounts may cross shards
+  const shard_id peer_count_ = static_cast<shard_id>(peers_.size());
+  std::uint64_t digest_ GUARDED_BY(mutex_) = 0, foreign_pieces_ GUARDED_BY(mutex_) = 0;
 
   std::atomic<bool> has_updates_{false};
-  std::mutex waiting_mutex_;
-  std::vector<committed_batch_ptr> waiting_;
+  mutex waiting_mutex_;
+  std::vector<committed_batch_ptr> waiting_ GUARDED_BY(waiting_mutex_);
 };
 
 }  // namespace crema::actors

@@ -4,11 +4,11 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
@@ -24,7 +24,7 @@ class failed_attempts {
   };
 
   void add(const storage::outbox_ref& ref, const std::string& error, std::int64_t next_attempt_ms = 0) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     auto& e = entries_[ref];
     e = {e.tries + 1, error, next_attempt_ms};
     any_ = true;
@@ -32,24 +32,24 @@ class failed_attempts {
   /// Call it when the message is consumed or starts over. Costs one atomic load if nothing is failing.
   void forget(const storage::outbox_ref& ref) {
     if (!any_) return;
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     entries_.erase(ref);
     any_ = !entries_.empty();
   }
   std::optional<entry> find(const storage::outbox_ref& ref) const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     const auto at = entries_.find(ref);
     return at == entries_.end() ? std::nullopt : std::optional(at->second);
   }
   /// Of at most `most` messages, in the order of their lanes.
   std::vector<std::pair<storage::outbox_ref, entry>> first(std::size_t most) const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return {entries_.begin(), std::next(entries_.begin(), static_cast<std::ptrdiff_t>(std::min(most, entries_.size())))};
   }
 
  private:
-  mutable std::mutex mutex_;
-  std::map<storage::outbox_ref, entry> entries_;
+  mutable mutex mutex_;
+  std::map<storage::outbox_ref, entry> entries_ GUARDED_BY(mutex_);
   std::atomic<bool> any_{false};
 };
 

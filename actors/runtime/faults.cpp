@@ -222,12 +222,12 @@ void misbehave(const fired_fault& f, std::int64_t now_ms) {
 }
 
 void fault_registry::on_fired(observer tell) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   tell_ = std::move(tell);
 }
 
 std::uint64_t fault_registry::add(fault f, std::int64_t now_ms) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (f.id == 0) f.id = ++last_id_;
   const auto id = f.id;
   f.added_ms = now_ms;
@@ -239,14 +239,14 @@ std::uint64_t fault_registry::add(fault f, std::int64_t now_ms) {
 }
 
 bool fault_registry::remove(std::uint64_t id) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const bool there = std::erase_if(entries_, [id](const auto& e) { return e->of.id == id; }) > 0;
   recount(0);
   return there;
 }
 
 std::size_t fault_registry::clear() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto n = entries_.size();
   entries_.clear();
   recount(0);
@@ -254,7 +254,7 @@ std::size_t fault_registry::clear() {
 }
 
 std::vector<fault> fault_registry::all(std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   recount(now_ms);
   std::vector<fault> list;
   for (const auto& e : entries_) list.push_back(e->of);
@@ -262,7 +262,7 @@ std::vector<fault> fault_registry::all(std::int64_t now_ms) {
 }
 
 std::optional<std::int64_t> fault_registry::next_end_ms() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   std::optional<std::int64_t> next;
   for (const auto& e : entries_)
     if (!e->of.over && e->of.ends_ms() != 0) next = std::min(next.value_or(e->of.ends_ms()), e->of.ends_ms());
@@ -270,7 +270,7 @@ std::optional<std::int64_t> fault_registry::next_end_ms() const {
 }
 
 void fault_registry::expire(std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   recount(now_ms);
 }
 
@@ -284,7 +284,6 @@ void fault_registry::watch(std::int32_t all, std::int32_t route_faults) noexcept
   route_faults_.fetch_add(route_faults, std::memory_order_acq_rel);
 }
 
-// Under the lock.
 void fault_registry::recount(std::int64_t now_ms) {
   std::int32_t living = 0, route_faults = 0;
   std::size_t over = 0;
@@ -305,7 +304,7 @@ void fault_registry::recount(std::int64_t now_ms) {
 }
 
 // Counts a firing, then unlocks and calls the observer. `e` may be invalid afterwards.
-void fault_registry::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock) {
+void fault_registry::fire(entry& e, std::int64_t now_ms, unique_lock& lock) {
   ++e.of.fired;
   if (e.of.asked.count > 0 && e.of.fired >= static_cast<std::uint64_t>(e.of.asked.count)) e.of.over = true;
   const bool worth_a_line = !e.logged_ms || now_ms - *e.logged_ms >= line_every_ms;
@@ -313,7 +312,7 @@ void fault_registry::fire(entry& e, std::int64_t now_ms, std::unique_lock<std::m
   const auto fired_faults = e.of;
   const auto tell = tell_;
   if (fired_faults.over) recount(now_ms);  // may destroy `e`
-  lock.unlock();
+  lock.unlock(mutex_);
   if (tell) tell(fired_faults, worth_a_line);
 }
 
@@ -326,7 +325,7 @@ bool fault_registry::hits(entry& e) {
 template <class Match>
 std::optional<fired_fault> fault_registry::ask(std::int64_t now_ms, Match fires_here) {
   if (!watching()) return std::nullopt;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   std::shared_ptr<entry> chosen;
   for (auto& e : entries_) {
     if (!e->of.lives(now_ms) || !fires_here(e->of) || !hits(*e)) continue;
@@ -375,7 +374,7 @@ std::optional<fired_fault> fault_registry::at_commit(std::int64_t now_ms) {
 }
 
 bool fault_registry::lasts(std::uint64_t id, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return std::any_of(entries_.begin(), entries_.end(), [&](const auto& e) {
     // A fault whose count is used up no longer fires, but its effects last until it expires or is removed.
     return e->of.id == id && (e->of.ends_ms() == 0 || now_ms < e->of.ends_ms());
@@ -383,7 +382,7 @@ bool fault_registry::lasts(std::uint64_t id, std::int64_t now_ms) {
 }
 
 std::int64_t fault_registry::clock_offset_ms(std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   std::int64_t off = 0;
   for (const auto& e : entries_)
     if (e->of.asked.kind == fault_kind::jump && e->of.lives(now_ms)) off += e->of.asked.by_ms;
@@ -392,7 +391,7 @@ std::int64_t fault_registry::clock_offset_ms(std::int64_t now_ms) {
 
 bool fault_registry::zombie(std::int64_t now_ms) {
   if (!watching()) return false;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return std::any_of(entries_.begin(), entries_.end(),
                      [&](const auto& e) { return e->of.asked.kind == fault_kind::zombie && e->of.lives(now_ms); });
 }

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -15,6 +14,7 @@
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
 #include "actors/runtime/clock.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::actors {
 
@@ -160,15 +160,15 @@ class fault_registry {
   template <class Match>
   std::optional<fired_fault> ask(std::int64_t now_ms, Match fires_here);
   static bool hits(entry& e);
-  void fire(entry& e, std::int64_t now_ms, std::unique_lock<std::mutex>& lock);
-  void recount(std::int64_t now_ms);
+  void fire(entry& e, std::int64_t now_ms, unique_lock& lock) RELEASE(mutex_);
+  void recount(std::int64_t now_ms) REQUIRES(mutex_);
   void watch(std::int32_t all, std::int32_t route_faults) noexcept;
 
-  mutable std::mutex mutex_;
-  entries entries_;
-  std::uint64_t last_id_ = 0;
-  std::int32_t active_faults_ = 0, active_route_faults_ = 0;  // of entries_, as counted last
-  observer tell_;
+  mutable mutex mutex_;
+  entries entries_ GUARDED_BY(mutex_);
+  std::uint64_t last_id_ GUARDED_BY(mutex_) = 0;
+  std::int32_t active_faults_ GUARDED_BY(mutex_) = 0, active_route_faults_ GUARDED_BY(mutex_) = 0;  // of entries_, as counted last
+  observer tell_ GUARDED_BY(mutex_);
   std::atomic<std::int32_t> watched_{0}, route_faults_{0};  // active faults, plus deliveries on the detour
 };
 

@@ -1,8 +1,9 @@
 #pragma once
 
 #include <caf/actor.hpp>
-#include <mutex>
 #include <utility>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::actors {
 
@@ -10,22 +11,22 @@ namespace crema::actors {
 class handle_slot {
  public:
   caf::actor get() const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return receiver_;
   }
   /// Accepts only an actor that is newer than all previous ones. An actor registers itself when it first runs, and by then its supervisor
   /// may have stopped or replaced it. An empty handle clears the slot.
   void set(caf::actor next) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (next && next.id() <= youngest_) return;
     if (next) youngest_ = next.id();
     receiver_ = std::move(next);
   }
 
  private:
-  mutable std::mutex mutex_;
-  caf::actor receiver_;
-  caf::actor_id youngest_ = 0;
+  mutable mutex mutex_;
+  caf::actor receiver_ GUARDED_BY(mutex_);
+  caf::actor_id youngest_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace crema::actors

@@ -37,7 +37,7 @@ std::shared_ptr<const storage::journal_record> journal::append(append_request&& 
   auto record = request.record ? request.record : std::make_shared<storage::journal_record>();
   bool wake = false;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (is_refused(request.guard)) return nullptr;
     record->sequence = request.record ? std::max({next_sequence_, floor_, request.not_before}) : next_sequence_ - 1;
     wake = enqueue(request);
@@ -51,8 +51,8 @@ bool journal::append_all(std::span<append_request* const> requests) {
   if (requests.size() == 1) return append(std::move(*requests.front())) != nullptr;
   bool wake = false;
   {
-    const std::lock_guard lock(mutex_);
-    if (std::ranges::any_of(requests, [this](const auto* request) { return is_refused(request->guard); })) return false;
+    const lock_guard lock(mutex_);
+    if (std::ranges::any_of(requests, [this](const auto* request) REQUIRES(mutex_) { return is_refused(request->guard); })) return false;
     link(requests);
     for (auto* const request : requests) {
       request->derived.body.clear();
@@ -115,13 +115,16 @@ bool journal::hasten(urgency u) {
 }
 
 std::optional<milliseconds> journal::linger() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return queue_.steps.empty() ? std::nullopt : std::optional(linger_of(urgency_));
 }
 
 void journal::when_durable(std::uint64_t sequence, durable_callback tell) {
-  std::unique_lock lock(mutex_);
-  if (sequence < durable()) return lock.unlock(), tell();
+  unique_lock lock(mutex_);
+  if (sequence < durable()) {
+    lock.unlock();
+    return tell();
+  }
   if (is_refused({})) return;
   durable_waiters_.push_back({sequence, std::move(tell)});
   const bool wake = sequence >= first_queued_ && hasten(urgency::deferrable);
@@ -130,33 +133,33 @@ void journal::when_durable(std::uint64_t sequence, durable_callback tell) {
 }
 
 void journal::advance_to(std::uint64_t sequence) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   floor_ = std::max(floor_, sequence);
 }
 
 std::uint64_t journal::next_sequence() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return next_sequence_;
 }
 
 void journal::set_epoch(storage::lane where, std::uint64_t epoch) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   epochs_[where] = epoch;
 }
 
 bool journal::accepts(const fence& guard) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return !is_refused(guard);
 }
 
 int journal::add_listener(listener l) {
-  const std::lock_guard lock(listeners_mutex_);
+  const lock_guard lock(listeners_mutex_);
   listeners_.emplace(++next_listener_, std::move(l));
   return next_listener_;
 }
 
 void journal::remove_listener(int id) {
-  const std::lock_guard lock(listeners_mutex_);
+  const lock_guard lock(listeners_mutex_);
   listeners_.erase(id);
 }
 
@@ -171,11 +174,11 @@ void journal::start(actor_threads& threads) {
 }
 
 void journal::stop() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (std::exchange(stopping_, true) || !loop_) return;
   wake_();
   process::loop_pool::before_blocking();
-  drained_.wait(lock, [this] { return is_drained_; });
+  drained_.wait(lock, [this]() REQUIRES(mutex_) { return is_drained_; });
   lock.unlock();
   loop_->stop();
   if (rounds_ != nullptr) rounds_->remove(member_);
@@ -194,7 +197,7 @@ process::instant journal::step() {
 // Urgent steps are committed immediately. Deferrable steps wait for an urgent one or for their time limit. Returns when to try again.
 process::instant journal::take_batch() {
   const auto now = std::chrono::steady_clock::now();
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   sleeps_ = true;
   if (failed_ || queue_.steps.empty()) {
     if (rounds_ != nullptr) rounds_->leave(member_, now);
@@ -236,7 +239,7 @@ journal::batch journal::take_queue() {
 
 bool journal::pump(const storage::waker& wake) {
   if (!commit_) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (failed_ || queue_.steps.empty()) return false;
     commit_.emplace(commit{take_queue()});
   }
@@ -282,7 +285,7 @@ void journal::drop_queue() {
   commit_.reset();
   batch dropped;  // declared before the lock, so destroyed after it: their destructors may want to append
   std::vector<durable_waiter> waiters;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   std::swap(dropped, queue_);
   waiters.swap(durable_waiters_);
   depth_.store(0, std::memory_order_relaxed);
@@ -321,10 +324,11 @@ void journal::answer(batch b) {
 }
 
 std::vector<journal::durable_waiter> journal::take_durable_waiters() {
-  const std::lock_guard lock(mutex_);
-  const auto due = std::ranges::stable_partition(durable_waiters_, [end = durable()](const auto& w) { return w.sequence >= end; });
-  std::vector taken(std::make_move_iterator(due.begin()), std::make_move_iterator(due.end()));
-  durable_waiters_.erase(due.begin(), due.end());
+  const lock_guard lock(mutex_);
+  const auto due = std::stable_partition(durable_waiters_.begin(), durable_waiters_.end(),
+                                         [end = durable()](const auto& w) { return w.sequence >= end; });
+  std::vector taken(std::make_move_iterator(due), std::make_move_iterator(durable_waiters_.end()));
+  durable_waiters_.erase(due, durable_waiters_.end());
   return taken;
 }
 
@@ -335,7 +339,7 @@ void journal::publish() {
     if (w.deferrable) w.tell();
   if (done->records.empty()) return;
   for (const auto& w : take_durable_waiters()) w.tell();
-  const std::lock_guard lock(listeners_mutex_);
+  const lock_guard lock(listeners_mutex_);
   for (const auto& [id, tell] : listeners_) tell(done);
 }
 

@@ -14,7 +14,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -24,6 +23,7 @@
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/clock.hpp"
 #include "actors/settings.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -147,14 +147,14 @@ class journal {
     std::uint64_t sequence;
     durable_callback tell;
   };
-  bool is_refused(const std::optional<fence>& guard) const;  ///< under the lock, like the next four
-  void link(std::span<append_request* const> requests) const;
-  milliseconds linger_of(urgency u) const noexcept;
-  bool enqueue(append_request& request);  ///< returns whether the loop must be woken, like the next
-  bool hasten(urgency u);
+  bool is_refused(const std::optional<fence>& guard) const REQUIRES(mutex_);
+  void link(std::span<append_request* const> requests) const REQUIRES(mutex_);
+  milliseconds linger_of(urgency u) const noexcept REQUIRES(mutex_);
+  bool enqueue(append_request& request) REQUIRES(mutex_);  ///< returns whether the loop must be woken, like the next
+  bool hasten(urgency u) REQUIRES(mutex_);
   process::instant step();
   process::instant take_batch();
-  batch take_queue();  ///< under the lock
+  batch take_queue() REQUIRES(mutex_);
   bool advance_commit(const storage::waker& wake);
   void answer(batch b);
   std::vector<durable_waiter> take_durable_waiters();
@@ -164,17 +164,18 @@ class journal {
   const runtime_settings& settings_;
   const clock& time_;
   storage::journal_writer log_;
-  alignas(64) std::mutex mutex_;
+  alignas(64) mutex mutex_;
   std::condition_variable drained_;
-  batch queue_;
-  bool sleeps_ = false;                                // the loop waits for steps
-  urgency urgency_ = urgency::none;                    // the highest among the queued steps. Many of them are urgent together
-  std::chrono::steady_clock::time_point defer_until_;  // applies while no step is urgent
-  boost::unordered_flat_map<storage::lane, std::uint64_t> epochs_;
-  std::uint64_t next_sequence_, floor_ = 0;
-  std::uint64_t first_queued_ = next_sequence_;  // if the queue is not urgent, its records have this sequence or a higher one
-  std::vector<durable_waiter> durable_waiters_;
-  bool stopping_ = false, is_drained_ = false;
+  batch queue_ GUARDED_BY(mutex_);
+  bool sleeps_ GUARDED_BY(mutex_) = false;              // the loop waits for steps
+  urgency urgency_ GUARDED_BY(mutex_) = urgency::none;  // the highest among the queued steps. Many of them are urgent together
+  std::chrono::steady_clock::time_point defer_until_ GUARDED_BY(mutex_);  // applies while no step is urgent
+  boost::unordered_flat_map<storage::lane, std::uint64_t> epochs_ GUARDED_BY(mutex_);
+  std::uint64_t next_sequence_ GUARDED_BY(mutex_), floor_ GUARDED_BY(mutex_) = 0;
+  std::uint64_t first_queued_ GUARDED_BY(mutex_) =
+      next_sequence_;  // if the queue is not urgent, its records have this sequence or a higher one
+  std::vector<durable_waiter> durable_waiters_ GUARDED_BY(mutex_);
+  bool stopping_ GUARDED_BY(mutex_) = false, is_drained_ GUARDED_BY(mutex_) = false;
   std::atomic<std::size_t> depth_{0};
   static constexpr std::int64_t no_commit = INT64_MAX;
   std::atomic<std::int64_t> commit_began_us_{no_commit};
@@ -183,9 +184,9 @@ class journal {
   std::function<void(const std::string&)> on_failure_;
   std::function<bool(const storage::waker&)> confirm_;
   std::function<void(storage::transaction&)> extend_;
-  std::mutex listeners_mutex_;
-  std::map<int, listener> listeners_;
-  int next_listener_ = 0;
+  mutex listeners_mutex_;
+  std::map<int, listener> listeners_ GUARDED_BY(listeners_mutex_);
+  int next_listener_ GUARDED_BY(listeners_mutex_) = 0;
   telemetry::histogram batch_records_, commit_seconds_;
   telemetry::counter events_;
 

@@ -250,12 +250,12 @@ void message_dispatcher::redeliver(delivery&& d) {
   if (++again->returns <= returns_max) return deliver(std::move(again));
   if (!again->is_durable()) return refuse(*again, rejection::failed("The request could not be handled."));
   again->returns = 0;
-  const std::lock_guard lock(parked_mutex_);
+  const lock_guard lock(parked_mutex_);
   parked_[shared_.locations.lane_of(again->to)].push_back(std::move(again));  // its lane retries it shortly
 }
 
 std::vector<delivery_ptr> message_dispatcher::unpark(storage::lane where) {
-  const std::lock_guard lock(parked_mutex_);
+  const lock_guard lock(parked_mutex_);
   const auto found = parked_.extract(where);
   return found ? std::move(found.mapped()) : std::vector<delivery_ptr>();
 }

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -22,6 +21,7 @@
 #include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
 #include "actors/runtime/waiting_change.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
@@ -124,8 +124,8 @@ class message_dispatcher {
   const message_dispatcher_dependencies shared_;
   std::vector<std::vector<std::uint16_t>> fed_by_;  // by context: the outboxes that its events may add to, transitively
   named_timers timer_names_{shared_.journal, shared_.contexts, shared_.directory};
-  std::mutex parked_mutex_;
-  std::map<storage::lane, std::vector<delivery_ptr>> parked_;
+  mutex parked_mutex_;
+  std::map<storage::lane, std::vector<delivery_ptr>> parked_ GUARDED_BY(parked_mutex_);
 };
 
 }  // namespace crema::actors

@@ -19,7 +19,7 @@ named_timers::name named_timers::name_of(const storage::stored_message& m) {
 }
 
 void named_timers::add_stored(const storage::stored_message& m) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   timers_[name_of(m)].push_back({m.due_ms, m.ref});
   if (m.due_ms == 0) fired_.emplace(m.ref, name_of(m));
   has_any_fired_ = !fired_.empty();
@@ -37,7 +37,7 @@ bool named_timers::append_all(std::span<append_request* const> requests) {
     for (const auto& m : request->record->messages)
       if (has_timer_name(m)) latest[name_of(m)] = &m;
 
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto* const request : requests) {
     auto& r = *request->record;
     std::vector<storage::stored_message> kept;
@@ -75,7 +75,7 @@ void named_timers::note_appended(const storage::journal_record& r) {
 
 std::shared_ptr<const storage::journal_record> named_timers::fire(const storage::stored_message& timer, append_request request) {
   auto n = name_of(timer);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto at = timers_.find(n);
   if (at == timers_.end()) return nullptr;
   const auto it = std::ranges::find_if(at->second, [&](const auto& t) { return t.ref.id == timer.ref.id; });
@@ -88,7 +88,7 @@ std::shared_ptr<const storage::journal_record> named_timers::fire(const storage:
 }
 
 bool named_timers::is_cancelled(const storage::outbox_ref& fired) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return !fired_.contains(fired);
 }
 

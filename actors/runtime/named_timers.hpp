@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <string>
 #include <tuple>
@@ -19,6 +18,7 @@
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/journal.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
@@ -53,14 +53,15 @@ class named_timers {
 
   static name name_of(const storage::stored_message& m);
   bool concerns(const storage::journal_record& r) const;
-  void note_appended(const storage::journal_record& r);
+  void note_appended(const storage::journal_record& r) REQUIRES(mutex_);
 
   actors::journal& journal_;
   std::vector<context_status>& contexts_;
   actors::directory& directory_;
-  std::mutex mutex_;
-  boost::unordered_flat_map<name, std::vector<storage::cancelled_timer>> timers_;  // one, unless a restore has merged two aggregates
-  std::map<storage::outbox_ref, name> fired_;
+  mutex mutex_;
+  boost::unordered_flat_map<name, std::vector<storage::cancelled_timer>> timers_
+      GUARDED_BY(mutex_);  // one, unless a restore has merged two aggregates
+  std::map<storage::outbox_ref, name> fired_ GUARDED_BY(mutex_);
   std::atomic<bool> has_any_fired_{false};
 };
 

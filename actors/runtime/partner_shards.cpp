@@ -32,7 +32,7 @@ partner_shards::partner_shards(const shard_dependencies& shared, const std::vect
     partners_.push_back({storage::read_partner_lineage(*now, static_cast<shard_id>(partners_.size()))});
 }
 
-// Under mutex_. A run counts from its first durable record, whose commit has its id.
+// A run counts from its first durable record, whose commit has its id.
 void partner_shards::catch_up() {
   const auto durable = shared_.journal.durable();
   if (durable == first_sequence_) return;
@@ -54,7 +54,7 @@ std::uint64_t partner_shards::highest_number() const {
 
 std::string partner_shards::stamp_for(shard_id to) {
   storage::lineage shown{{}, highest_number()};
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   catch_up();
   const auto& p = partners_.at(to);
   shown.runs.assign(own_.runs.begin() + static_cast<std::ptrdiff_t>(p.knows_run), own_.runs.end());
@@ -73,7 +73,7 @@ partner_shards::verdict partner_shards::read_stamp(shard_id from, std::string_vi
   wire::reader in(stamp);
   const storage::lineage::run known_there{in.fixed64(), in.varint()};
   const auto presented = storage::lineage::decode(in);
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (from >= partners_.size() || presented.runs.empty()) throw decode_error("it names no shard, or no run");
   catch_up();
   if (!is_recovering() && known_there.end > own_.resumed_at && !own_.contains(known_there)) {
@@ -101,7 +101,7 @@ bool partner_shards::examine(shard_id from, std::string_view stamp) {
   return read_stamp(from, stamp) != verdict::dropped && phase_ != phase::gone_back;
 }
 
-// Under mutex_. Returns false if the partner lacks what is known of it, or has left out runs that are not known.
+// Returns false if the partner lacks what is known of it, or has left out runs that are not known.
 bool partner_shards::learn(partner& p, const storage::lineage& presented) {
   auto& known = p.known;
   const auto before = known.last(), now = presented.last();
@@ -121,18 +121,18 @@ bool partner_shards::learn(partner& p, const storage::lineage& presented) {
 }
 
 storage::lineage partner_shards::known_of(shard_id partner) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return partners_.at(partner).known;
 }
 
 storage::lineage partner_shards::own() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   catch_up();
   return own_;
 }
 
 void partner_shards::add_to(storage::transaction& commit) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (!std::exchange(is_run_stored_, true)) storage::put_run(commit, first_sequence_, run_);
   for (shard_id shard = 0; shard < partners_.size(); ++shard)
     if (auto& p = partners_[shard]; !std::exchange(p.is_stored, true))
@@ -161,7 +161,7 @@ bool partner_shards::is_confirmed() const noexcept {
 }
 
 void partner_shards::end_recovery(std::uint64_t resumed_at) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   own_.resumed_at = resumed_at;
   phase_ = phase::serving;
 }

@@ -9,13 +9,13 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "actors/runtime/context_status.hpp"
 #include "actors/runtime/message_batch.hpp"
 #include "actors/runtime/shard_dependencies.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/layout/lineage.hpp"
 
 namespace crema::actors {
@@ -77,7 +77,7 @@ class partner_shards {
   enum class verdict : std::uint8_t { accepted, refused, dropped };
 
   verdict read_stamp(shard_id from, std::string_view stamp);
-  void catch_up();
+  void catch_up() REQUIRES(mutex_);
   static bool learn(partner& p, const storage::lineage& presented);
   void go_back(shard_id noticed_by);
 
@@ -91,10 +91,10 @@ class partner_shards {
   std::atomic<std::uint64_t> heard_;
   mutable std::atomic<bool> is_confirmed_{false};
 
-  std::mutex mutex_;  // guards the rest; no callbacks under it
-  storage::lineage own_;
-  std::vector<partner> partners_;  // by shard
-  bool is_run_stored_ = false;
+  mutex mutex_;  // no callbacks under it
+  storage::lineage own_ GUARDED_BY(mutex_);
+  std::vector<partner> partners_ GUARDED_BY(mutex_);  // by shard
+  bool is_run_stored_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace crema::actors

@@ -34,7 +34,7 @@ record_ages::record_ages(const clock& time, const storage::snapshot& now, std::c
 }
 
 std::chrono::milliseconds record_ages::at_most(std::uint64_t sequence) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto behind =
       std::upper_bound(places_.begin(), places_.end(), sequence, [](std::uint64_t s, const place& p) { return s < p.next_sequence; });
   if (behind == places_.begin()) return std::chrono::milliseconds::max();
@@ -42,7 +42,7 @@ std::chrono::milliseconds record_ages::at_most(std::uint64_t sequence) const {
 }
 
 std::optional<std::string> record_ages::note(std::uint64_t next_sequence) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto worked = worked_ms();
   if (next_sequence <= places_.back().next_sequence || worked - places_.back().worked_ms < spacing_ms_) return std::nullopt;
   places_.push_back({next_sequence, worked});

@@ -3,11 +3,11 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "actors/runtime/clock.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/store.hpp"
 
 namespace crema::actors {
@@ -41,8 +41,8 @@ class record_ages {
   const std::chrono::milliseconds range_;
   const std::int64_t spacing_ms_, began_ms_;  // began: by the steady clock
   std::int64_t worked_before_ms_ = 0;
-  mutable std::mutex mutex_;
-  std::deque<place> places_;  // oldest first
+  mutable mutex mutex_;
+  std::deque<place> places_ GUARDED_BY(mutex_);  // oldest first
 };
 
 }  // namespace crema::actors

@@ -61,23 +61,23 @@ void reference_data::sync(sync_goal goal, std::function<void(const sync_result&)
 }
 
 void reference_data::add_request(sync_request request) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   requests_.push_back(std::move(request));
 }
 
 std::vector<reference_data::sync_request> reference_data::take_requests() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return std::exchange(requests_, {});
 }
 
 void reference_data::set_copy(shard_id owner, std::string rows) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   copies_[owner] = std::move(rows);
   ++generation_;
 }
 
 std::shared_ptr<const reference_data::decoded_rows> reference_data::cached() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (const auto generation = generation_.load(); generation != cached_generation_) {
     decoded_rows all;
     const auto add = [&](std::string_view rows) {

@@ -9,7 +9,6 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <vector>
@@ -19,6 +18,7 @@
 #include "actors/runtime/directory.hpp"
 #include "actors/runtime/sync_result.hpp"
 #include "actors/settings.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/tables/reference_part.hpp"
 
 namespace crema::actors {
@@ -92,11 +92,11 @@ class reference_data {
   handle_slot& copier_;
   std::atomic<bool> has_caught_up_;
   std::atomic<std::uint64_t> generation_{1};
-  std::mutex mutex_;                 // guards all below
-  std::vector<std::string> copies_;  // by shard; this shard's stays empty
-  std::uint64_t cached_generation_ = 0;
-  std::shared_ptr<const decoded_rows> cached_;
-  std::vector<sync_request> requests_;
+  mutex mutex_;
+  std::vector<std::string> copies_ GUARDED_BY(mutex_);  // by shard; this shard's stays empty
+  std::uint64_t cached_generation_ GUARDED_BY(mutex_) = 0;
+  std::shared_ptr<const decoded_rows> cached_ GUARDED_BY(mutex_);
+  std::vector<sync_request> requests_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::actors

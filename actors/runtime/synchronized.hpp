@@ -1,7 +1,8 @@
 #pragma once
 
-#include <mutex>
 #include <utility>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::actors {
 
@@ -10,17 +11,17 @@ template <class T>
 class synchronized {
  public:
   T get() const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return value_;
   }
   void set(T next) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     value_ = std::move(next);
   }
 
  private:
-  mutable std::mutex mutex_;
-  T value_;
+  mutable mutex mutex_;
+  T value_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::actors

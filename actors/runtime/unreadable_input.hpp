@@ -1,12 +1,13 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <crema/declaration.hpp>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::actors {
 
@@ -25,8 +26,8 @@ class unreadable_input {
  private:
   const system_declaration& system_;
   const shard_id shards_;
-  mutable std::mutex mutex_;
-  std::map<std::pair<std::string, shard_id>, std::string> problems_;
+  mutable mutex mutex_;
+  std::map<std::pair<std::string, shard_id>, std::string> problems_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::actors

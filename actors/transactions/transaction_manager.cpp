@@ -75,6 +75,7 @@ void transaction_manager::recover() {
       recover_intent(std::move(r));
       continue;
     }
+    const lock_guard held(mutex_);
     const auto c = verdicts_[r->sequence] = shared_chains_[*r->verdict] = new_chain(*r->verdict, {}, r->subject);
     c->state = chain::phase::committed;
     c->verdict = r->open_ref();
@@ -86,13 +87,14 @@ void transaction_manager::recover() {
 // The age of its chain is not stored. As the youngest, it is the one to give way.
 void transaction_manager::recover_intent(std::shared_ptr<storage::journal_record> r) {
   auto& stored = *r->intent;
+  unique_lock held(mutex_);
   const auto known = stored.chain ? shared_chains_.find(*stored.chain) : shared_chains_.end();
   const auto c = known != shared_chains_.end()
                      ? known->second
                      : new_chain(stored.chain.value_or(storage::chain_id{}), {std::numeric_limits<std::int64_t>::max()}, stored.root);
   auto lock = find_lock(r->subject);
   if (!lock) {
-    const std::lock_guard table(table_mutex_);
+    const lock_guard table(table_mutex_);
     lock = new_lock(r->subject);
   }
   prepared_step step{.request = {.record = head_of(*r)}, .effects = stored.effects.size()};
@@ -100,14 +102,13 @@ void transaction_manager::recover_intent(std::shared_ptr<storage::journal_record
   step.request.record->messages = std::move(stored.effects);
   attach(*c, {lock, std::move(step), std::move(stored.command), nullptr, r->sequence});
   c->stored_intents.insert({shared_.settings.place.shard, r->sequence});
-  if (stored.chain)
-    shared_chains_[c->id] = c;
-  else
-    carry_out(*c, r->root.value_or(storage::record_ref{}));
+  if (stored.chain) shared_chains_[c->id] = c;
+  held.unlock();
+  if (!stored.chain) carry_out(*c, r->root.value_or(storage::record_ref{}));
 }
 
 void transaction_manager::clear() {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   for (const auto& [id, c] : std::exchange(shared_chains_, {})) end(*c, chain::phase::aborted);
   verdicts_.clear();
 }
@@ -123,24 +124,23 @@ bool transaction_manager::same_aggregate::operator()(const storage::address& a, 
 }
 
 lock_ptr transaction_manager::find_lock(const storage::address& a) {
-  const std::lock_guard table(table_mutex_);
+  const lock_guard table(table_mutex_);
   const auto at = locks_.find(a);
   return at == locks_.end() ? nullptr : at->second.lock();
 }
 
 bool transaction_manager::has_lock_among(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where) {
   if (const auto at = aggregates.lower_bound({where.context, 0}); at == aggregates.end() || at->first != where.context) return false;
-  const std::lock_guard table(table_mutex_);
+  const lock_guard table(table_mutex_);
   return std::ranges::any_of(locks_, [&](const auto& lock) {
     return aggregates.contains({lock.first.context, lock.first.id}) && shared_.locations.lane_of(lock.first) == where;
   });
 }
 
-// Under table_mutex_.
 lock_ptr transaction_manager::new_lock(const storage::address& a) {
   lock_ptr lock(new aggregate_lock{a}, [this](const aggregate_lock* ended) {
     const std::unique_ptr<const aggregate_lock> owned(ended);
-    const std::lock_guard table(table_mutex_);
+    const lock_guard table(table_mutex_);
     if (const auto at = locks_.find(ended->subject); at != locks_.end() && at->second.expired()) locks_.erase(at);
   });
   locks_.erase(a);  // one that is ending may have had another number
@@ -151,7 +151,7 @@ lock_ptr transaction_manager::new_lock(const storage::address& a) {
 
 // A successor starts only after the epoch has changed, so it finds every lock that was made here.
 lock_ptr transaction_manager::make_lock(const storage::address& a, const aggregate_state& committed, const fence& of_entity) {
-  const std::lock_guard table(table_mutex_);
+  const lock_guard table(table_mutex_);
   if (!shared_.journal.accepts(of_entity)) return nullptr;
   auto lock = new_lock(a);
   lock->committed = lock->pending = committed;
@@ -159,18 +159,18 @@ lock_ptr transaction_manager::make_lock(const storage::address& a, const aggrega
 }
 
 // Only a lock that was recovered lacks its state.
-void transaction_manager::load(aggregate_lock& lock, guard& held) {
+void transaction_manager::load(aggregate_lock& lock, unique_lock& held) {
   if (lock.committed.fields) return;
-  held.unlock();
+  held.unlock(mutex_);
   state_loader loader(shared_, shared_.system.contexts[lock.subject.context], lock.subject.id);
   std::optional<aggregate_state> state;
   while (!state) state = loader.advance();
-  held.lock();
+  held.lock(mutex_);
   if (!lock.committed.fields) lock.committed = std::move(*state);
 }
 
 lock_view transaction_manager::look(aggregate_lock& lock, const chain* own, aggregate_state& committed) {
-  guard held(mutex_);
+  unique_lock held(mutex_);
   load(lock, held);
   committed = lock.committed;
   auto others = lock.intents.size(), exclusive = lock.exclusive;
@@ -184,7 +184,7 @@ lock_view transaction_manager::look(aggregate_lock& lock, const chain* own, aggr
 }
 
 aggregate_state transaction_manager::pending_state(aggregate_lock& lock) {
-  guard held(mutex_);
+  unique_lock held(mutex_);
   if (lock.intents.empty()) lock.pending = lock.committed;
   if (lock.pending.fields) return lock.pending;
   struct copied_intent {
@@ -204,7 +204,7 @@ aggregate_state transaction_manager::pending_state(aggregate_lock& lock) {
 
 // Waiters are served oldest first, so only the oldest can be older than a holder that is not already marked.
 void transaction_manager::await_release(aggregate_lock& lock, std::uint64_t released, caf::actor entity, aggregate_lock::queue waiting) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   lock.waiting = std::move(waiting);
   lock.waiter = std::move(entity);
   if (const auto oldest = lock.waiting.oldest) {
@@ -220,7 +220,7 @@ void transaction_manager::await_release(aggregate_lock& lock, std::uint64_t rele
 void transaction_manager::note_wait(std::uint16_t context, const chain_ptr& waiter, const caf::actor& entity) {
   waits_[context].add();
   if (!waiter) return;
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   if (waiter->is_open()) waiter->watchers.push_back(entity);
   add_conflicts(waiter, chain::waits);
 }
@@ -250,7 +250,7 @@ chain_ptr transaction_manager::begin(const storage::address& root, chain_age age
 }
 
 bool transaction_manager::add(chain& to, intent&& step, const lock_view& seen) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   auto& lock = *step.lock;
   if (!to.is_open() || lock.added != seen.added || !step.step.before.is_same(lock.intents.empty() ? lock.committed : lock.pending))
     return false;
@@ -294,7 +294,7 @@ transaction_manager::repeated_step transaction_manager::repeat(const storage::jo
 
 // Returns true once each step continues from the state that precedes it in this commit. Returns false if the chain has ended meanwhile, or
 // must not commit.
-bool transaction_manager::bring_up_to_date(chain& c, guard& held, bool is_committed) {
+bool transaction_manager::bring_up_to_date(chain& c, unique_lock& held, bool is_committed) {
   for (auto at = c.intents.begin(); c.is_open() && at != c.intents.end();) {
     const auto lock = at->lock;
     const auto earlier = std::find_if(std::make_reverse_iterator(at), c.intents.rend(), [&](const intent& i) { return i.lock == lock; });
@@ -307,9 +307,9 @@ bool transaction_manager::bring_up_to_date(chain& c, guard& held, bool is_commit
       load(*lock, held);
     } else {
       const auto [before, record, effects, command] = std::tuple(expected, *at->step.request.record, at->step.effects, at->command);
-      held.unlock();
+      held.unlock(mutex_);
       auto repeated = repeat(record, effects, command, before);
-      held.lock();
+      held.lock(mutex_);
       if (!c.is_open()) return false;
       if (repeated.breaks_promise) {
         broken_promises_.add();
@@ -363,7 +363,7 @@ transaction_manager::commit_result transaction_manager::commit(const chain_ptr& 
   auto& r = *own.request.record;
   const placed_step first{lock, &own};
   if (!of && !lock) return append({&first, 1}, r.at);
-  guard held(mutex_);
+  unique_lock held(mutex_);
   if (of && !bring_up_to_date(*of, held, false)) return {true};
   if (lock && (lock->added != seen.added || !own.before.is_same(lock->committed))) return {true};
   if (lock) reset_pending(*lock);
@@ -420,7 +420,7 @@ void transaction_manager::end(chain& c, chain::phase as) {
 
 void transaction_manager::abort(chain& c) {
   if (!c.is_open()) return;
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   abort_locked(c);
 }
 
@@ -450,7 +450,7 @@ void transaction_manager::abort_locked(chain& c) {
 // As an asker of other shards
 
 bool transaction_manager::leave_for(const chain_ptr& c, shard_id to) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   if (!c->is_open()) return false;
   c->shards |= bit_of(to);
   shared_chains_.try_emplace(c->id, c);
@@ -458,7 +458,7 @@ bool transaction_manager::leave_for(const chain_ptr& c, shard_id to) {
 }
 
 void transaction_manager::add_stored_intents(chain& c, std::span<const storage::record_ref> stored) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   if (stored.empty() || !c.is_open()) return;
   c.stored_intents.insert(stored.begin(), stored.end());
   for (const auto& one : stored) c.shards |= bit_of(one.shard);
@@ -466,7 +466,7 @@ void transaction_manager::add_stored_intents(chain& c, std::span<const storage::
 }
 
 bool transaction_manager::may_commit(const storage::chain_id& id, shard_id from, std::uint8_t conflicts) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   const auto at = shared_chains_.find(id);
   if (at == shared_chains_.end()) return false;
   const auto c = at->second;
@@ -476,7 +476,7 @@ bool transaction_manager::may_commit(const storage::chain_id& id, shard_id from,
 }
 
 std::vector<transaction_manager::unconfirmed_verdict> transaction_manager::unconfirmed_verdicts(std::optional<storage::chain_id> only) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   std::vector<unconfirmed_verdict> all;
   const auto add = [&](const chain& c) {
     if (c.state == chain::phase::committed && c.verdict.id.sequence < shared_.journal.durable())
@@ -492,7 +492,7 @@ std::vector<transaction_manager::unconfirmed_verdict> transaction_manager::uncon
 void transaction_manager::confirm(shard_id by, std::span<const storage::chain_id> chains) {
   std::vector<storage::outbox_ref> ended;
   std::vector<verdict_deadline> answers;
-  guard held(mutex_);
+  unique_lock held(mutex_);
   for (const auto& id : chains) {
     const auto at = shared_chains_.find(id);
     if (at == shared_chains_.end() || at->second->state != chain::phase::committed || (at->second->shards &= ~bit_of(by)) != 0) continue;
@@ -512,7 +512,7 @@ void transaction_manager::confirm(shard_id by, std::span<const storage::chain_id
 
 void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseconds time_left, command_response response,
                                                response_handler tell) {
-  guard held(mutex_);
+  unique_lock held(mutex_);
   const auto at = verdicts_.find(sequence);
   if (at == verdicts_.end()) {
     held.unlock();
@@ -521,7 +521,7 @@ void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseco
   const verdict_deadline waiting(new delayed_answer{std::move(response), std::move(tell)}, [this, c = at->second](delayed_answer* ended) {
     const std::unique_ptr<delayed_answer> answer(ended);
     if (!answer->tell) return;
-    guard looking(mutex_);
+    unique_lock looking(mutex_);
     answer->response.pending_shards = shards_in(c->shards);
     looking.unlock();
     answer->tell(std::move(answer->response));
@@ -534,7 +534,7 @@ void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseco
 // As a partner of other shards
 
 chain_ptr transaction_manager::join(const storage::chain_id& id, chain_age age, const storage::address& root) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   auto at = shared_chains_.find(id);
   if (at == shared_chains_.end() && id.shard != shared_.settings.place.shard)
     at = shared_chains_.emplace(id, new_chain(id, age, root)).first;
@@ -544,7 +544,7 @@ chain_ptr transaction_manager::join(const storage::chain_id& id, chain_age age, 
 }
 
 std::optional<transaction_manager::stored_steps> transaction_manager::leave(chain& c, std::optional<storage::record_ref> reservation) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   stored_steps result;
   assert_that(c.open_asks > 0, "each ask that has joined a chain leaves it once");
   --c.open_asks;
@@ -567,7 +567,7 @@ std::optional<transaction_manager::stored_steps> transaction_manager::leave(chai
 }
 
 bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root) {
-  guard held(mutex_);
+  unique_lock held(mutex_);
   const auto at = shared_chains_.find(id);
   if (at == shared_chains_.end() || has_root_here(*at->second)) return true;
   const auto c = at->second;
@@ -577,7 +577,7 @@ bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<s
 }
 
 bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
-  guard held(mutex_);
+  unique_lock held(mutex_);
   if (!bring_up_to_date(c, held, true)) return true;
   std::vector<placed_step> steps;
   for (auto& i : c.intents) {
@@ -597,7 +597,7 @@ bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
 }
 
 std::uint64_t transaction_manager::decided_before(std::uint16_t context) {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   auto first = shared_.journal.next_sequence();
   for (const auto& [id, c] : shared_chains_)
     for (const auto& i : c->intents)
@@ -606,7 +606,7 @@ std::uint64_t transaction_manager::decided_before(std::uint16_t context) {
 }
 
 std::vector<chain_ptr> transaction_manager::joined_chains() {
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   std::vector<chain_ptr> all;
   for (const auto& [id, c] : shared_chains_)
     if (!has_root_here(*c)) all.push_back(c);
@@ -618,12 +618,12 @@ std::vector<chain_ptr> transaction_manager::joined_chains() {
 std::vector<transaction_manager::hold> transaction_manager::holds() {
   std::vector<lock_ptr> locks;
   {
-    const std::lock_guard table(table_mutex_);
+    const lock_guard table(table_mutex_);
     for (const auto& [subject, lock] : locks_) locks.push_back(lock.lock());
   }
   std::erase(locks, nullptr);
   const auto now = shared_.time.wall();
-  const std::lock_guard held(mutex_);
+  const lock_guard held(mutex_);
   std::vector<hold> all;
   for (const auto& lock : locks) {
     const auto& [waiting, oldest, deciding] = lock->waiting;

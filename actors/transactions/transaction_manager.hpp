@@ -22,13 +22,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
 #include <vector>
 
 #include "actors/transactions/chain.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::actors {
@@ -166,21 +166,20 @@ class transaction_manager {
     prepared_step step;
     bool breaks_promise = false;
   };
-  using guard = std::unique_lock<std::mutex>;
 
-  lock_ptr new_lock(const storage::address& a);
+  lock_ptr new_lock(const storage::address& a) REQUIRES(table_mutex_);
   chain_ptr new_chain(const storage::chain_id& id, chain_age age, const storage::address& root) const;
   bool has_root_here(const chain& c) const noexcept { return c.id.shard == shared_.settings.place.shard; }
   void recover_intent(std::shared_ptr<storage::journal_record> r);
   bool carry_out(chain& c, storage::record_ref root);
-  void load(aggregate_lock& lock, guard& held);
+  void load(aggregate_lock& lock, unique_lock& held) REQUIRES(mutex_);
   repeated_step repeat(const storage::journal_record& r, std::size_t effects, const value& command, const aggregate_state& before) const;
-  bool bring_up_to_date(chain& c, guard& held, bool is_committed);
+  bool bring_up_to_date(chain& c, unique_lock& held, bool is_committed) REQUIRES(mutex_);
   commit_result append(std::span<const placed_step> steps, timestamp at);
-  void attach(chain& to, intent&& step);
-  void end(chain& c, chain::phase as);
-  void abort_locked(chain& c);
-  void add_conflicts(const chain_ptr& c, std::uint8_t conflicts);
+  void attach(chain& to, intent&& step) REQUIRES(mutex_);
+  void end(chain& c, chain::phase as) REQUIRES(mutex_);
+  void abort_locked(chain& c) REQUIRES(mutex_);
+  void add_conflicts(const chain_ptr& c, std::uint8_t conflicts) REQUIRES(mutex_);
 
   const step_dependencies& shared_;
   std::uint64_t epoch_;
@@ -188,11 +187,11 @@ class transaction_manager {
   std::vector<telemetry::counter> waits_;  // by context
   const telemetry::counter repeats_, dropped_, broken_promises_;
 
-  std::mutex table_mutex_;  // guards only locks_, and may be taken under mutex_
-  boost::unordered_flat_map<storage::address, std::weak_ptr<aggregate_lock>, address_hash, same_aggregate> locks_;
-  alignas(64) std::mutex mutex_;                          // guards all chains and locks
-  std::map<storage::chain_id, chain_ptr> shared_chains_;  // those that other shards know
-  std::map<std::uint64_t, chain_ptr> verdicts_;           // of those, the committed ones, by the sequence of the root
+  mutex table_mutex_;
+  boost::unordered_flat_map<storage::address, std::weak_ptr<aggregate_lock>, address_hash, same_aggregate> locks_ GUARDED_BY(table_mutex_);
+  alignas(64) mutex mutex_ ACQUIRED_BEFORE(table_mutex_);                    // also guards each chain and aggregate_lock
+  std::map<storage::chain_id, chain_ptr> shared_chains_ GUARDED_BY(mutex_);  // those that other shards know
+  std::map<std::uint64_t, chain_ptr> verdicts_ GUARDED_BY(mutex_);           // of those, the committed ones, by the sequence of the root
 };
 
 }  // namespace crema::actors

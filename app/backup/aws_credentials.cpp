@@ -61,7 +61,7 @@ aws_credentials aws_credential_chain::get() {
   if (!file_.empty()) return from_file();
   if (auto id = first_variable({"AWS_ACCESS_KEY_ID"}); !id.empty())
     return {std::move(id), first_variable({"AWS_SECRET_ACCESS_KEY"}), first_variable({"AWS_SESSION_TOKEN"})};
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto now = std::chrono::steady_clock::now();
   if (!of_role_ || now >= renews_at_) try {
       of_role_ = from_role();

@@ -3,11 +3,11 @@
 
 #include <chrono>
 #include <functional>
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "app/outbound/client.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::offsite {
 
@@ -42,9 +42,9 @@ class aws_credential_chain {
 
   const std::string file_, region_;
   const sender send_;
-  std::mutex mutex_;
-  std::optional<aws_credentials> of_role_;
-  std::chrono::steady_clock::time_point renews_at_;
+  mutex mutex_;
+  std::optional<aws_credentials> of_role_ GUARDED_BY(mutex_);
+  std::chrono::steady_clock::time_point renews_at_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::offsite

@@ -5,6 +5,7 @@
 
 #include "app/backup/encrypted_store.hpp"
 #include "app/backup/s3_store.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/queries/health_report.hpp"
 #include "storage/backup/directory_store.hpp"
@@ -35,8 +36,8 @@ std::unique_ptr<storage::object_store> open_object_store(const backup_settings& 
 }
 
 void pause(std::chrono::milliseconds time, const std::stop_token& stop) {
-  std::mutex unshared;
-  std::unique_lock lock(unshared);
+  mutex unshared;
+  unique_lock lock(unshared);
   std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
 }
 
@@ -79,7 +80,10 @@ void continuous_backup::start() {
     const auto step = [this, shard, ended]() mutable {
       if (!ended) return process::event_loop::when_woken;
       const auto next = std::chrono::steady_clock::now() + send_interval;
-      if (!stopping_.stop_requested()) return scheduler_.follow_commits(shard), next;
+      if (!stopping_.stop_requested()) {
+        scheduler_.follow_commits(shard);
+        return next;
+      }
       scheduler_.finish(shard);
       std::exchange(ended, nullptr)->set_value();
       return process::event_loop::when_woken;

@@ -53,7 +53,7 @@ void remove_contents(const fs::path& directory) {
 
 // The directory may be on a disk that hangs, so not even its check runs on the caller's thread.
 void single_backups::start(const fs::path& directory, done_handler done) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   std::erase_if(starting_, [](const auto& s) { return s.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   starting_.push_back(std::async(std::launch::async, [p = parts_, directory, stop = stop_.get_token(), done = std::move(done)]() mutable {
     const auto tell = std::exchange(done, nullptr);  // the task outlives this call

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <future>
-#include <mutex>
 
 #include "actors/runtime/clock.hpp"
 #include "app/backup/settings.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/ports/node_operations.hpp"
 #include "storage/node_store.hpp"
 
@@ -33,8 +33,8 @@ class single_backups {
  private:
   const std::shared_ptr<const parts> parts_;
   std::stop_source stop_;
-  std::mutex mutex_;
-  std::vector<std::future<void>> starting_;
+  mutex mutex_;
+  std::vector<std::future<void>> starting_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::offsite

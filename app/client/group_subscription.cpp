@@ -154,7 +154,7 @@ void group_subscription::claim() {
 void group_subscription::on_claimed(result<std::string> receipt) {
   if (!receipt) return claim_after(note_setback({}, receipt.why().detail));
   if (receipt->empty()) {  // no event is left for this member
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     setbacks_.clear();
     progressed_ms_ = link_->now_ms();
     lock.unlock();
@@ -244,7 +244,7 @@ void group_subscription::claim_after(milliseconds pause) {
 
 // Returns the pause before the next attempt. The first one follows at once.
 milliseconds group_subscription::note_setback(std::optional<std::uint32_t> partition, std::string error) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& s = setbacks_.try_emplace(partition, setback{link_->now_ms()}).first->second;
   if (partition && s.count == 0)
     telemetry::log(telemetry::level::warn, "an event was not acknowledged, and is delivered again", {{"name", name_}, {"reason", error}});
@@ -253,14 +253,14 @@ milliseconds group_subscription::note_setback(std::optional<std::uint32_t> parti
 }
 
 void group_subscription::note_progress(std::optional<std::uint32_t> partition) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   progressed_ms_ = link_->now_ms();
   setbacks_.erase(partition);
 }
 
 std::optional<telemetry::duty> group_subscription::duty() const {
   if (stops_) return std::nullopt;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   setback oldest{progressed_ms_};
   for (const auto& [partition, s] : setbacks_)
     if (oldest.error.empty() || s.since_ms < oldest.since_ms) oldest = {std::min(oldest.since_ms, s.since_ms), s.count, s.error};

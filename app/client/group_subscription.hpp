@@ -12,13 +12,13 @@
 #include <future>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <crema/system_client.hpp>
 #include "app/client/node_link.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/feed/batches.hpp"
 
@@ -83,9 +83,10 @@ class group_subscription : public std::enable_shared_from_this<group_subscriptio
   std::atomic<bool> stops_ = false;
   std::optional<std::promise<void>> last_commit_;
 
-  mutable std::mutex mutex_;  // guards the next two
-  std::int64_t progressed_ms_;
-  std::map<std::optional<std::uint32_t>, setback> setbacks_;  // by the partition whose next event fails; nullopt: the node fails
+  mutable mutex mutex_;
+  std::int64_t progressed_ms_ GUARDED_BY(mutex_);
+  std::map<std::optional<std::uint32_t>, setback> setbacks_
+      GUARDED_BY(mutex_);  // by the partition whose next event fails; nullopt: the node fails
 
   task_queue queue_;
 };

@@ -71,9 +71,9 @@ void node_client::connect(node_link::ports to) {
 
 void node_client::drain() {
   for (const auto& s : subscriptions()) s->stop();  // their handlers may still send
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   is_draining_ = true;
-  became_idle_.wait(lock, [this] { return pending_.empty(); });
+  became_idle_.wait(lock, [this]() REQUIRES(mutex_) { return pending_.empty(); });
 }
 
 void node_client::disconnect() {
@@ -94,7 +94,7 @@ bool node_client::run_due() {
 
 std::vector<std::shared_ptr<group_subscription>> node_client::subscriptions() const {
   std::vector<std::shared_ptr<group_subscription>> all;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& weak : subscriptions_)
     if (auto s = weak.lock()) all.push_back(std::move(s));
   return all;
@@ -121,7 +121,7 @@ subscription_handle node_client::subscribe(std::string name, std::vector<const r
       throw std::invalid_argument(
           "this node has a subscription of that name for other events; choose another name, or subscribe once for all");
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (!has_node || is_draining_) throw std::runtime_error(node_has_stopped().detail);
     std::erase_if(subscriptions_, [](const auto& s) { return s.expired(); });
     subscriptions_.push_back(made);
@@ -135,7 +135,7 @@ subscription_handle node_client::subscribe(std::string name, std::vector<const r
 void node_client::submit(detail::client_request request, result_handler done) {
   const bool is_command = static_cast<bool>(request.command);
   const auto deadline_ms = link_->now_ms() + std::clamp(request.options.timeout, {}, request_timeout_max).count();
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto number = ++requests_;
   pending_.emplace_hint(
       pending_.end(), number,
@@ -146,7 +146,10 @@ void node_client::submit(detail::client_request request, result_handler done) {
   if (is_refused) return finish(number, node_has_stopped());
   attempt(&node_client::begin, std::make_shared<job>(job{number, std::move(request), deadline_ms}));
   if (!link_->is_virtual()) return;
-  link_->run_until([this, number] { return !pending_.contains(number); });
+  link_->run_until([this, number] {
+    const lock_guard again(mutex_);
+    return !pending_.contains(number);
+  });
   while (callbacks_.run_due()) {}  // also if the node has gone
 }
 
@@ -261,7 +264,7 @@ void node_client::ask(const node_link::ports& node, const job_ptr& j, std::optio
 }
 
 void node_client::finish(std::uint64_t number, result<rows> outcome) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto found = pending_.extract(number);
   if (!found) return;
   auto& p = found.mapped();
@@ -275,7 +278,7 @@ void node_client::finish(std::uint64_t number, result<rows> outcome) {
 
 void node_client::expire(std::int64_t until_ms, const char* cause) {
   std::vector<std::pair<std::uint64_t, bool>> over;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   for (const auto& [number, p] : pending_)
     if (p.deadline_ms <= until_ms) over.emplace_back(number, p.is_command);
   lock.unlock();
@@ -289,7 +292,7 @@ void node_client::watch_deadlines() {
         const auto self = weak.lock();
         if (!self) return;
         self->expire(self->link_->now_ms(), "The node did not answer in time");
-        std::unique_lock lock(self->mutex_);
+        unique_lock lock(self->mutex_);
         const bool goes_on = self->watches_deadlines_ = !self->pending_.empty();
         lock.unlock();
         if (goes_on) self->watch_deadlines();

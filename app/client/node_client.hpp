@@ -9,13 +9,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include <crema/system_client.hpp>
 #include "app/client/group_subscription.hpp"
 #include "app/client/node_link.hpp"
+#include "core/base/process/mutex.hpp"
 #include "http/connection/request_telemetry.hpp"
 
 namespace crema {
@@ -69,11 +69,11 @@ class node_client final : public detail::client_port, public std::enable_shared_
   http::trace_sampler sampler_;
   std::atomic<std::uint64_t> seed_;
 
-  mutable std::mutex mutex_;  // guards the next five
-  std::map<std::uint64_t, pending_request> pending_;
-  std::uint64_t requests_ = 0;
-  std::vector<std::weak_ptr<group_subscription>> subscriptions_;
-  bool is_draining_ = false, watches_deadlines_ = false;
+  mutable mutex mutex_;
+  std::map<std::uint64_t, pending_request> pending_ GUARDED_BY(mutex_);
+  std::uint64_t requests_ GUARDED_BY(mutex_) = 0;
+  std::vector<std::weak_ptr<group_subscription>> subscriptions_ GUARDED_BY(mutex_);
+  bool is_draining_ GUARDED_BY(mutex_) = false, watches_deadlines_ GUARDED_BY(mutex_) = false;
   std::condition_variable became_idle_;
 
   task_queue callbacks_, reads_, deadlines_;

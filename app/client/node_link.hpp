@@ -4,13 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <string>
 #include <utility>
 
 #include "app/client/task_queue.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/trace.hpp"
 #include "core/feed/event_feed.hpp"
 #include "core/ports/system_facade.hpp"
@@ -35,21 +34,21 @@ class node_link {
       : steady_us_(std::move(steady_us)), run_until_(std::move(run_until)) {}
 
   void connect(ports to) {
-    const std::unique_lock lock(mutex_);
+    const lock_guard lock(mutex_);
     ports_.emplace(std::move(to));
     is_connected_ = true;
   }
   /// Waits for the calls of use() that have begun.
   void disconnect() {
     is_connected_ = false;  // first, since readers have priority
-    const std::unique_lock lock(mutex_);
+    const lock_guard lock(mutex_);
     ports_.reset();
   }
   /// Calls work(const ports&), or returns false if there is no node.
   template <class Work>
   bool use(const Work& work) const {
     if (!is_connected_) return false;
-    const std::shared_lock lock(mutex_);
+    const shared_lock lock(mutex_);
     if (ports_) work(*ports_);
     return ports_.has_value();
   }
@@ -68,8 +67,8 @@ class node_link {
  private:
   const std::function<std::int64_t()> steady_us_;
   const stepper run_until_;
-  mutable std::shared_mutex mutex_;
-  std::optional<ports> ports_;
+  mutable shared_mutex mutex_;
+  std::optional<ports> ports_ GUARDED_BY(mutex_);
   std::atomic<bool> is_connected_ = false;
 };
 

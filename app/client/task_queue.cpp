@@ -17,7 +17,7 @@ task_queue::task_queue(std::string name, std::function<std::int64_t()> steady_ms
 
 task_queue::~task_queue() {
   {
-    const std::lock_guard lock(state_->mutex);
+    const lock_guard lock(state_->mutex);
     state_->ends = true;
   }
   state_->changed.notify_one();
@@ -26,7 +26,7 @@ task_queue::~task_queue() {
 
 void task_queue::post(task work, std::chrono::milliseconds delay) {
   const auto kept = state_;  // the task may destroy this queue
-  std::unique_lock lock(kept->mutex);
+  unique_lock lock(kept->mutex);
   kept->tasks.emplace(kept->steady_ms() + delay.count(), std::move(work));
   if (has_thread_ && !thread_.joinable()) {
     const process::blocked_signals inherited;
@@ -38,12 +38,12 @@ void task_queue::post(task work, std::chrono::milliseconds delay) {
 
 bool task_queue::run_due() {
   const auto kept = state_;
-  std::unique_lock lock(kept->mutex);
+  unique_lock lock(kept->mutex);
   return kept->running_on == std::thread::id() && kept->run_due(lock);
 }
 
 bool task_queue::is_running_caller() const {
-  const std::lock_guard lock(state_->mutex);
+  const lock_guard lock(state_->mutex);
   return state_->running_on == std::this_thread::get_id();
 }
 
@@ -53,17 +53,17 @@ std::string task_queue::current_exception_text() try { throw; } catch (const std
   return e.what();
 } catch (...) { return "it threw an object that is not a std::exception"; }
 
-bool task_queue::state::run_due(std::unique_lock<std::mutex>& lock) {
+bool task_queue::state::run_due(unique_lock& lock) {
   if (tasks.empty() || tasks.begin()->first > steady_ms()) return false;
   auto work = std::move(tasks.extract(tasks.begin()).mapped());
   running_on = std::this_thread::get_id();
-  lock.unlock();
+  lock.unlock(mutex);
   try {
     std::exchange(work, nullptr)();
   } catch (...) {
     telemetry::log(telemetry::level::error, "a callback has thrown an exception", {{"thread", name}, {"reason", current_exception_text()}});
   }
-  lock.lock();
+  lock.lock(mutex);
   running_on = {};
   return true;
 }
@@ -71,7 +71,7 @@ bool task_queue::state::run_due(std::unique_lock<std::mutex>& lock) {
 void task_queue::state::run() {
   process::name_thread(name);
   is_queue_thread = true;
-  for (std::unique_lock lock(mutex);;) {
+  for (unique_lock lock(mutex);;) {
     if (run_due(lock)) continue;
     if (ends) return;
     tasks.empty() ? changed.wait(lock) : void(changed.wait_for(lock, std::chrono::milliseconds(tasks.begin()->first - steady_ms())));

@@ -6,9 +6,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema {
 
@@ -38,13 +39,13 @@ class task_queue {
   struct state {
     std::string name;
     std::function<std::int64_t()> steady_ms;
-    std::mutex mutex{};
+    crema::mutex mutex{};
     std::condition_variable changed{};
-    std::multimap<std::int64_t, task> tasks{};
-    std::thread::id running_on{};
-    bool ends = false;
+    std::multimap<std::int64_t, task> tasks GUARDED_BY(mutex){};
+    std::thread::id running_on GUARDED_BY(mutex){};
+    bool ends GUARDED_BY(mutex) = false;
 
-    bool run_due(std::unique_lock<std::mutex>& lock);
+    bool run_due(unique_lock& lock) REQUIRES(mutex);
     void run();
   };
 

@@ -6,6 +6,7 @@
 #include <stop_token>
 #include <utility>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "http/identity/tokens.hpp"
@@ -94,7 +95,7 @@ void issuer_keys::refresh(const std::function<void()>& on_change) try {
 }
 
 void issuer_keys::refresh_now(std::function<void()> done) {
-  if (const std::lock_guard lock(mutex_); time_.steady_ms() >= pauses_until_ms_) {
+  if (const lock_guard lock(mutex_); time_.steady_ms() >= pauses_until_ms_) {
     waiting_.push_back(std::move(done));
     return is_wanted_.notify_one();
   }
@@ -105,8 +106,8 @@ std::jthread issuer_keys::refresh_periodically(std::function<void()> on_change) 
   return std::jthread([this, on_change = std::move(on_change)](const std::stop_token& stop) {
     process::name_thread("issuer keys");
     while (!stop.stop_requested()) {
-      std::unique_lock lock(mutex_);
-      const bool is_wanted = is_wanted_.wait_for(lock, stop, every_, [this] { return !waiting_.empty(); });
+      unique_lock lock(mutex_);
+      const bool is_wanted = is_wanted_.wait_for(lock, stop, every_, [this]() REQUIRES(mutex_) { return !waiting_.empty(); });
       lock.unlock();
       if (!stop.stop_requested()) refresh(on_change);
       if (!is_wanted && !stop.stop_requested()) continue;

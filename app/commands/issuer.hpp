@@ -7,13 +7,13 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
 #include "app/outbound/client.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "http/access/issuer.hpp"
 
@@ -63,10 +63,10 @@ class issuer_keys {
   std::shared_ptr<const outbound::trust> trusted_;
   telemetry::duty_progress progress_{time_.steady_ms()};
 
-  std::mutex mutex_;
+  mutex mutex_;
   std::condition_variable_any is_wanted_;
-  std::vector<std::function<void()>> waiting_;
-  std::int64_t pauses_until_ms_ = 0;
+  std::vector<std::function<void()>> waiting_ GUARDED_BY(mutex_);
+  std::int64_t pauses_until_ms_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace crema::commands

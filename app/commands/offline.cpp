@@ -364,7 +364,10 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   const auto repeated = std::ranges::count_if(erasures, [](const auto& e) { return e.second.phase() != storage::erasure_phase::complete; });
   if (repeated > 0) std::cout << "erasures to repeat: " << repeated << std::endl;
   if (!erasures.empty() && !targets.empty()) repeat_erasures(targets, options.settings, system, erasures, now);
-  if (run.is_automatic) return std::cout << std::flush, cli::ok;
+  if (run.is_automatic) {
+    std::cout << std::flush;
+    return cli::ok;
+  }
   if (!download || download->is_single)
     for (const auto& shard : targets)
       if (!run.source.empty()) storage::register_backup(shard, run.source);

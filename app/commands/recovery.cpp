@@ -359,7 +359,10 @@ class shard_recovery {
     };
     for (const auto& [number, own] : own_)
       if (!own.directory.empty()) add_list(own.directory);
-    if (stored != nullptr) add_list(stored->directory), add_list(settings_.backup.url);
+    if (stored != nullptr) {
+      add_list(stored->directory);
+      add_list(settings_.backup.url);
+    }
     const auto has = storage::read_erasures(*source.data->read());
     for (const auto& [id, erasure] : known)
       if (const auto found = has.find(id); found == has.end() || found->second.shards.at(shard).phase < storage::erasure_phase::purging)

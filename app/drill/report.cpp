@@ -3,8 +3,9 @@
 #include <initializer_list>
 #include <iomanip>
 #include <iostream>
-#include <mutex>
 #include <sstream>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::drill {
 
@@ -31,8 +32,8 @@ std::string original_row(const json& result) {
 }  // namespace
 
 void print_line(const std::string& text) {
-  static std::mutex mutex;
-  const std::lock_guard lock(mutex);
+  static crema::mutex mutex;
+  const lock_guard lock(mutex);
   std::cout << text << std::endl;
 }
 

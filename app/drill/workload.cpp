@@ -46,7 +46,9 @@ tally workload::run(int customers, std::chrono::milliseconds pause_max, const st
   std::cout << "Load: " << (follows_up_ ? "PATCH /" + collection_ + "/ID" : "POST /" + collection_) << " from " << customers
             << (customers == 1 ? " customer" : " customers") << ", with pauses of up to " << pause_max.count() << " ms and no retries"
             << std::endl;
+  unique_lock lock(mutex_);
   tally_ = {};
+  lock.unlock();
   const auto start = steady_clock::now();
   std::vector<std::jthread> threads(static_cast<std::size_t>(customers));
   for (auto& thread : threads) thread = std::jthread([this, pause_max](const std::stop_token& stop) { run_customer(stop, pause_max); });
@@ -56,19 +58,20 @@ tally workload::run(int customers, std::chrono::milliseconds pause_max, const st
   meanwhile();
   for (auto& thread : threads) thread.request_stop();
   threads.clear();
+  lock.lock();
   if (error_) std::rethrow_exception(error_);
   tally_.duration = steady_clock::now() - start;
   return tally_;
 }
 
 tally workload::so_far() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return tally_;
 }
 
 // False: the run is over.
 bool workload::pause(const std::stop_token& stop, elapsed time) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   stopped_.wait_for(lock, stop, time, [] { return false; });
   return !stop.stop_requested();
 }
@@ -84,7 +87,7 @@ void workload::run_customer(const std::stop_token& stop, std::chrono::millisecon
       measure("POST", "/" + collection_, next_order());
   }
 } catch (const std::exception&) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   error_ = std::current_exception();
 }
 
@@ -110,7 +113,7 @@ void workload::measure(const std::string& method, const std::string& path, const
   const auto start = steady_clock::now();
   const auto response = nodes_.send(method, path, body);
   const auto latency = steady_clock::now() - start;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   tally_.add(response, latency);
   if (response.is_success()) accepted_at_[accepted_ids_.emplace_back(id_of(response.body))] = start + latency;
   if (response.has_unknown_outcome()) ++unknown_outcomes_;
@@ -129,8 +132,10 @@ std::vector<std::uint64_t> workload::stored_ids() const {
 }
 
 std::vector<steady_clock::time_point> workload::write_off_missing() {
+  const auto stored = stored_ids();
+  const lock_guard lock(mutex_);
   auto missing = accepted_at_;
-  for (const auto id : stored_ids()) missing.erase(id);
+  for (const auto id : stored) missing.erase(id);
   lost_ += std::erase_if(accepted_ids_, [&](std::uint64_t id) { return missing.contains(id); });
   std::vector<steady_clock::time_point> times;
   times.reserve(missing.size());
@@ -146,6 +151,7 @@ void workload::verify(report& to) {
   });
   auto stored = stored_ids();
   std::ranges::sort(stored);
+  const lock_guard lock(mutex_);
   std::ranges::sort(accepted_ids_);
   std::vector<std::uint64_t> found;  // an id that was returned twice is found once
   std::ranges::set_intersection(accepted_ids_, stored, std::back_inserter(found));

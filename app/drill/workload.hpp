@@ -10,7 +10,6 @@
 #include <exception>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -19,6 +18,7 @@
 #include "app/drill/deployment.hpp"
 #include "app/drill/report.hpp"
 #include "app/drill/tally.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::drill {
 
@@ -54,13 +54,13 @@ class workload {
   std::vector<json> orders_;      ///< templates, used in turn
   std::atomic<std::size_t> sequence_ = 0;
 
-  mutable std::mutex mutex_;  // guards the members below
+  mutable mutex mutex_;
   std::condition_variable_any stopped_;
-  tally tally_;
-  std::vector<std::uint64_t> accepted_ids_;
-  std::map<std::uint64_t, steady_clock::time_point> accepted_at_;  ///< by id
-  std::size_t unknown_outcomes_ = 0, lost_ = 0;
-  std::exception_ptr error_;  ///< of a customer; run() throws it
+  tally tally_ GUARDED_BY(mutex_);
+  std::vector<std::uint64_t> accepted_ids_ GUARDED_BY(mutex_);
+  std::map<std::uint64_t, steady_clock::time_point> accepted_at_ GUARDED_BY(mutex_);  ///< by id
+  std::size_t unknown_outcomes_ GUARDED_BY(mutex_) = 0, lost_ GUARDED_BY(mutex_) = 0;
+  std::exception_ptr error_ GUARDED_BY(mutex_);  ///< of a customer; run() throws it
 };
 
 }  // namespace crema::drill

@@ -46,13 +46,13 @@ std::shared_ptr<const trust> read_trust(const std::string& setting, const std::s
 }
 
 std::shared_ptr<const trust> reloadable_trust::present() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return present_;
 }
 
 void reloadable_trust::reload() {
   auto next = read_trust(setting_, ca_file_);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (present_->has_system_file && !next->has_system_file) {
     const std::string variable = X509_get_default_cert_file_env(), usual = X509_get_default_cert_file();
     const char* named = std::getenv(variable.c_str());
@@ -436,7 +436,7 @@ class client::loop {
         tell(std::move(a));
       };
     }
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     handed_over_.emplace_back(std::move(r), std::move(done));
     const bool is_first = handed_over_.size() == 1;
     lock.unlock();
@@ -445,7 +445,7 @@ class client::loop {
 
   void call_after(milliseconds delay, std::function<void()> what) {
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       timers_.emplace(steady::now() + delay, std::move(what));
     }
     transfers_.wake();
@@ -464,7 +464,7 @@ class client::loop {
   void begin_handed_over() {
     std::vector<std::pair<request, response_callback>> taken;
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       taken.swap(handed_over_);
     }
     for (auto& [r, done] : taken) {
@@ -480,7 +480,7 @@ class client::loop {
     for (;;) {
       std::function<void()> what;
       {
-        const std::lock_guard lock(mutex_);
+        const lock_guard lock(mutex_);
         if (timers_.empty() || timers_.begin()->first > steady::now()) return;
         what = std::move(timers_.begin()->second);
         timers_.erase(timers_.begin());
@@ -498,7 +498,7 @@ class client::loop {
   }
 
   milliseconds time_to_next_timer() {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return timers_.empty() ? milliseconds::max() : std::chrono::ceil<milliseconds>(timers_.begin()->first - steady::now());
   }
 
@@ -506,9 +506,9 @@ class client::loop {
 
   transfer_set transfers_;
   std::unordered_map<CURL*, std::unique_ptr<exchange>> under_way_;
-  std::mutex mutex_;  // guards the two below
-  std::vector<std::pair<request, response_callback>> handed_over_;
-  std::multimap<steady::time_point, std::function<void()>> timers_;
+  mutex mutex_;
+  std::vector<std::pair<request, response_callback>> handed_over_ GUARDED_BY(mutex_);
+  std::multimap<steady::time_point, std::function<void()>> timers_ GUARDED_BY(mutex_);
   std::atomic<std::size_t> exchanges_{0};
   std::atomic<bool> stopping_{false};
   std::thread thread_;  // last: it uses all of the above
@@ -524,14 +524,14 @@ void client::send(request r, response_callback done) { loop_->send(std::move(r),
 void client::call_after(milliseconds delay, std::function<void()> what) { loop_->call_after(delay, std::move(what)); }
 
 std::shared_ptr<const reloadable_trust> client::trust_of(const std::string& setting, const std::string& ca_file) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto at = std::find_if(trusts_.begin(), trusts_.end(), [&](const auto& t) { return t->is_of(setting, ca_file); });
   return at != trusts_.end() ? *at : trusts_.emplace_back(std::make_shared<reloadable_trust>(setting, ca_file));
 }
 
 std::vector<std::string> client::reload_trusts() {
   std::vector<std::string> kept;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& t : trusts_) {
     try {
       t->reload();

@@ -13,13 +13,14 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <crema/external/http_message.hpp>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::outbound {
 
@@ -44,8 +45,8 @@ class reloadable_trust {
 
  private:
   const std::string setting_, ca_file_;
-  mutable std::mutex mutex_;
-  std::shared_ptr<const trust> present_;
+  mutable mutex mutex_;
+  std::shared_ptr<const trust> present_ GUARDED_BY(mutex_);
 };
 
 using std::chrono::milliseconds;
@@ -133,8 +134,8 @@ class client {
 
  private:
   class loop;
-  std::mutex mutex_;  // guards the trusts' list
-  std::vector<std::shared_ptr<reloadable_trust>> trusts_;
+  mutex mutex_;
+  std::vector<std::shared_ptr<reloadable_trust>> trusts_ GUARDED_BY(mutex_);
   std::unique_ptr<loop> loop_;
 };
 

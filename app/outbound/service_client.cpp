@@ -151,7 +151,7 @@ std::vector<std::string> service_client::load(endpoint& e) {
     if (e.authorities) next->trusted = e.authorities->present();
     if (!e.sender) e.sender.emplace();
   }
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   e.present = next;
   return errors;
 }
@@ -169,7 +169,7 @@ std::vector<std::string> service_client::reload() {
 }
 
 std::shared_ptr<const service_client::credentials> service_client::credentials_of(const endpoint& e) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return e.present;
 }
 

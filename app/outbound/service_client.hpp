@@ -7,13 +7,13 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "app/outbound/client.hpp"
 #include "app/outbound/settings.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/ports/service_transport.hpp"
 
 namespace crema::outbound {
@@ -53,8 +53,8 @@ class service_client final : public service_transport {
     endpoint_settings settings;
     bool is_local = false;
     std::optional<reloadable_trust> authorities;
-    std::optional<client> sender;                // there before any credentials without missing_for_calls are
-    std::shared_ptr<const credentials> present;  // under mutex_
+    std::optional<client> sender;  // there before any credentials without missing_for_calls are
+    std::shared_ptr<const credentials> present GUARDED_BY(&service_client::mutex_);
   };
 
   std::shared_ptr<const credentials> credentials_of(const endpoint& e) const;
@@ -62,7 +62,7 @@ class service_client final : public service_transport {
 
   const system_settings settings_;
   const bool requires_sign_in_;
-  mutable std::mutex mutex_;
+  mutable mutex mutex_;
   std::deque<endpoint> endpoints_;  // by the index of the context
 };
 

@@ -11,6 +11,7 @@
 
 #include "app/client/task_queue.hpp"
 #include "app/serve/running_node.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/process/watchdog.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -51,14 +52,14 @@ class node::owner {
     constexpr std::chrono::milliseconds look_every{2};  // the parts of readiness have no common event
     const auto began = std::chrono::steady_clock::now();
     for (;;) {
-      if (const std::lock_guard lock(node_mutex_); node_ && node_->is_ready()) return true;
+      if (const lock_guard lock(node_mutex_); node_ && node_->is_ready()) return true;
       if (std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) >= timeout || await_end(look_every))
         return false;
     }
   }
 
   void reload() {
-    const std::lock_guard lock(node_mutex_);
+    const lock_guard lock(node_mutex_);
     if (node_) node_->reload();
   }
 
@@ -78,24 +79,25 @@ class node::owner {
     try {
       start();
     } catch (const std::exception&) {
-      release(std::move(node_));
+      release(take_node());
       return started.set_exception(std::current_exception());
     }
     started.set_value();
-    std::unique_lock lock(end_mutex_);
-    end_requested_.wait(lock, [this] { return ends_; });
+    unique_lock lock(end_mutex_);
+    end_requested_.wait(lock, [this]() REQUIRES(end_mutex_) { return ends_; });
     const bool has_failed = !failure_.empty();
     lock.unlock();
-    lock = std::unique_lock(node_mutex_);
-    auto ending = std::move(node_);
-    lock.unlock();
+    auto ending = take_node();
     if (has_failed) client->disconnect();  // no request in flight will get its answer
     const auto for_probes = ending->announce_end();
     if (!has_failed) std::this_thread::sleep_for(for_probes);
     ending->stop();
     release(std::move(ending));
+    lock.lock();
+    const auto failure = failure_;  // a thread of a node that was not released may still set it
+    lock.unlock();
     try {
-      if (!failure_.empty() && config_.on_failure) config_.on_failure(failure_);
+      if (!failure.empty() && config_.on_failure) config_.on_failure(failure);
     } catch (...) {
       telemetry::log(telemetry::level::error, "on_failure has thrown an exception", {{"reason", task_queue::current_exception_text()}});
     }
@@ -106,11 +108,17 @@ class node::owner {
     const running_node::process_hooks hooks{.is_cancelled = [] { return false; },
                                             .on_failure = [this](const std::string& why) { request_end(why); },
                                             .on_threads_lost = [this] { request_end("too many threads are lost"); }};
+    const lock_guard lock(node_mutex_);
     node_ = std::make_unique<running_node>(catalog_, options, hooks);
     options.settings.origin("http.listen") == "default" ? node_->serve_peers_only() : node_->listen({});
     node_->start_modules();
     client = node_->client();
     port = node_->port();
+  }
+
+  std::unique_ptr<running_node> take_node() {
+    const lock_guard lock(node_mutex_);
+    return std::move(node_);
   }
 
   // A lost thread may still use the declaration. The data then stay locked until the process ends.
@@ -123,24 +131,24 @@ class node::owner {
   }
 
   void request_end(const std::string& failure) {
-    const std::lock_guard lock(end_mutex_);
+    const lock_guard lock(end_mutex_);
     if (failure_.empty() && !failure.empty()) failure_ = failure;
     ends_ = true;
     end_requested_.notify_all();
   }
 
   bool await_end(std::chrono::milliseconds timeout) {
-    std::unique_lock lock(end_mutex_);
-    return end_requested_.wait_for(lock, timeout, [this] { return ends_; });
+    unique_lock lock(end_mutex_);
+    return end_requested_.wait_for(lock, timeout, [this]() REQUIRES(end_mutex_) { return ends_; });
   }
 
   const node_config config_;
   const commands::system_catalog catalog_;
-  std::mutex node_mutex_;
-  std::unique_ptr<running_node> node_;  // null once it stops
-  std::mutex end_mutex_;                // guards the next two
-  bool ends_ = false;
-  std::string failure_;
+  mutex node_mutex_;
+  std::unique_ptr<running_node> node_ GUARDED_BY(node_mutex_);  // null once it stops
+  mutex end_mutex_;
+  bool ends_ GUARDED_BY(end_mutex_) = false;
+  std::string failure_ GUARDED_BY(end_mutex_);
   std::condition_variable end_requested_;
   std::once_flag joined_;
   std::thread::id thread_id_;  // unlike thread_, a join does not change it

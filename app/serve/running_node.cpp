@@ -8,10 +8,10 @@
 #include <ctime>
 #include <fstream>
 #include <future>
-#include <mutex>
 #include <nlohmann/json.hpp>
 
 #include "app/outbound/client.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/process/quarantine.hpp"
 #include "core/base/process/watchdog.hpp"
@@ -151,9 +151,9 @@ std::jthread start_metrics_sampler(served_systems& systems, const http::server& 
   sample_metrics(systems, server, shared);
   return std::jthread([&systems, &server, &shared, duties, monitor](const std::stop_token& stop) mutable {
     process::name_thread("metrics");
-    std::mutex mutex;
+    crema::mutex mutex;
     std::condition_variable_any ended;
-    std::unique_lock lock(mutex);
+    unique_lock lock(mutex);
     auto next = steady_clock::now();
     while (!ended.wait_until(lock, stop, next += telemetry::time_series::step, [&] { return stop.stop_requested(); })) {
       check_time_zone_rules();

@@ -45,7 +45,7 @@ std::uint64_t cluster_facade::next_offset() const try {
 } catch (const query_rejected&) { return parts_.host.reported_next_sequence(); }  // the replica has just gone, and no leader answers
 
 std::string_view cluster_facade::history() const noexcept {
-  const std::lock_guard lock(history_mutex_);
+  const lock_guard lock(history_mutex_);
   const auto revision = parts_.host.history_revision();
   if (std::exchange(history_revision_, revision) == revision && !history_.empty()) return history_;
   // A shard never returns to a history. A node that has just lost its replica may still know an earlier one, or none.

@@ -12,7 +12,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
@@ -27,6 +26,7 @@
 #include "cluster/facade/node_faults.hpp"
 #include "cluster/facade/node_requests.hpp"
 #include "cluster/facade/shard_reader.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/ports/service_transport.hpp"
 #include "core/ports/system_facade.hpp"
 #include "core/queries/condition.hpp"
@@ -166,10 +166,10 @@ class cluster_facade final : public shard_facade {
   const std::shared_ptr<command_forwarder> forwarder_;
   const std::shared_ptr<node_requests> requests_;
   const std::shared_ptr<node_faults> faults_;
-  mutable std::mutex history_mutex_;
-  mutable std::set<std::string> histories_;  // all that it has had: callers keep views of them
-  mutable std::string_view history_;
-  mutable std::uint64_t history_revision_ = 0;
+  mutable mutex history_mutex_;
+  mutable std::set<std::string> histories_ GUARDED_BY(history_mutex_);  // all that it has had: callers keep views of them
+  mutable std::string_view history_ GUARDED_BY(history_mutex_);
+  mutable std::uint64_t history_revision_ GUARDED_BY(history_mutex_) = 0;
 };
 
 }  // namespace crema::cluster

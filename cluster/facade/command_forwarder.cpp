@@ -32,27 +32,27 @@ command_forwarder::command_forwarder(const system_declaration& system, const act
       waiting_(seed) {}
 
 leadership command_forwarder::leader() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return leader_;
 }
 
 bool command_forwarder::has_had_leader() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return lost_leader_ms_.has_value();
 }
 
 bool command_forwarder::has_just_lost_leader() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return lost_leader_ms_ && time_.steady_ms() - *lost_leader_ms_ < next_leader_within_ms;
 }
 
 bool command_forwarder::has_commands_here() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return !waiting_.numbers_if([](const waiting& w) { return w.is_here && !w.request.idempotency; }).empty();
 }
 
 void command_forwarder::ask(command_request request, response_handler on_answer) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto deadline_ms = time_.steady_ms() + request.time_limit.count();
   const auto progress = progress_before(request);
   const bool has_key = request.idempotency.has_value();
@@ -62,7 +62,7 @@ void command_forwarder::ask(command_request request, response_handler on_answer)
 }
 
 void command_forwarder::set_leader(leadership now) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (now.node.empty() && !leader_.node.empty()) lost_leader_ms_ = time_.steady_ms();
   leader_ = std::move(now);
   const auto abandoned = waiting_.take_if([](const waiting& w) { return w.term == 0 && w.request.client && w.request.client->has_gone(); });
@@ -85,7 +85,7 @@ idempotency_key command_forwarder::key_of(std::uint64_t number) const {
 }
 
 void command_forwarder::pass_on(std::uint64_t number) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto* const w = waiting_.find(number);
   if (w == nullptr || w->is_here || leader_.node.empty() || leader_.term < w->term) return;
   if (w->term == 0 && time_.steady_ms() > w->deadline_ms) return;  // it has not begun and cannot finish, so tick() refuses it
@@ -109,7 +109,7 @@ void command_forwarder::pass_on(std::uint64_t number) {
 }
 
 void command_forwarder::receive_response(std::uint64_t number, std::uint64_t term, command_response answer) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto* const w = waiting_.find(number);
   if (w == nullptr) return;
   w->is_here = false;
@@ -122,7 +122,7 @@ void command_forwarder::receive_response(std::uint64_t number, std::uint64_t ter
 }
 
 void command_forwarder::node_ended() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   served_.drop_unanswered();
   const auto numbers = waiting_.numbers_if([](const waiting& w) { return w.is_here; });
   lock.unlock();
@@ -130,7 +130,7 @@ void command_forwarder::node_ended() {
 }
 
 void command_forwarder::receive_response(forwarded_response a) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto* const w = waiting_.find(a.number);
   if (w == nullptr) return;  // it was sent twice
   last_response_ms_ = time_.steady_ms();
@@ -141,9 +141,9 @@ void command_forwarder::receive_response(forwarded_response a) {
   w->sent_ms = 0;  // by the next tick, if not to the next leader before
 }
 
-void command_forwarder::respond_to_caller(std::unique_lock<std::mutex>& lock, std::uint64_t number, command_response answer) {
+void command_forwarder::respond_to_caller(unique_lock& lock, std::uint64_t number, command_response answer) {
   const auto w = waiting_.take(number);
-  lock.unlock();
+  lock.unlock(mutex_);
   answer.replayed = answer.replayed && w.has_callers_key;  // a caller without a key gets its first answer
   w.on_answer(std::move(answer));
 }
@@ -166,7 +166,7 @@ void command_forwarder::receive(const std::string& node, std::string_view messag
 void command_forwarder::serve(const std::string& node, forwarded_command command) {
   const auto id = command.id;
   const auto term = command.term;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto here = leader_.is_leader_in(term) ? leader_.here : nullptr;
   auto seen = here ? served_.receive(term, id, command.oldest_open) : client_sessions::arrival();
   lock.unlock();
@@ -184,7 +184,7 @@ void command_forwarder::serve(const std::string& node, forwarded_command command
     const bool lost = lost_its_leader(a) && !self->leader().is_serving_in(term);
     auto message = encode(forwarded_response{id.number, term, lost, std::move(a)});
     {
-      const std::lock_guard completing(self->mutex_);
+      const lock_guard completing(self->mutex_);
       self->served_.complete(term, id, lost ? std::nullopt : std::optional(message));
     }
     self->send_(node, std::move(message));
@@ -200,8 +200,11 @@ bool command_forwarder::may_be_lost(const waiting& w, std::int64_t now_ms) const
 
 void command_forwarder::tick() {
   const auto now_ms = time_.steady_ms();
-  std::unique_lock lock(mutex_);
-  auto again = waiting_.numbers_if([&](const waiting& w) { return !w.is_here && (now_ms >= w.deadline_ms || may_be_lost(w, now_ms)); });
+  unique_lock lock(mutex_);
+  auto again = waiting_.numbers_if([&](const waiting& w) {
+    mutex_.assume_held();
+    return !w.is_here && (now_ms >= w.deadline_ms || may_be_lost(w, now_ms));
+  });
   if (again.empty()) return;
   const auto late = waiting_.take_if([&](const waiting& w) { return !w.is_here && now_ms >= w.deadline_ms; });
   lock.unlock();

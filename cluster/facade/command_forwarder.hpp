@@ -11,13 +11,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
 #include "actors/runtime/clock.hpp"
 #include "cluster/facade/client_sessions.hpp"
 #include "cluster/facade/forwarded.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/messages/completion.hpp"
 #include "core/ports/system_facade.hpp"
@@ -74,11 +74,11 @@ class command_forwarder : public std::enable_shared_from_this<command_forwarder>
     bool is_here = false;      // the node in this process has it, and will answer
   };
 
-  bool may_be_lost(const waiting& w, std::int64_t now_ms) const;
+  bool may_be_lost(const waiting& w, std::int64_t now_ms) const REQUIRES(mutex_);
   void pass_on(std::uint64_t number);
   void receive_response(std::uint64_t number, std::uint64_t term, command_response answer);
   void receive_response(forwarded_response answer);
-  void respond_to_caller(std::unique_lock<std::mutex>& lock, std::uint64_t number, command_response answer);
+  void respond_to_caller(unique_lock& lock, std::uint64_t number, command_response answer) RELEASE(mutex_);
   void serve(const std::string& node, forwarded_command command);
   idempotency_key key_of(std::uint64_t number) const;
 
@@ -87,13 +87,13 @@ class command_forwarder : public std::enable_shared_from_this<command_forwarder>
   const actors::clock& time_;
   const sender send_;
   const std::uint64_t life_;  // random session id of this forwarder
-  mutable std::mutex mutex_;
-  leadership leader_;
-  std::optional<std::int64_t> lost_leader_ms_;  // the last time
-  std::int64_t last_response_ms_ = 0;           // from another node
-  std::int64_t answered_up_to_ms_ = 0;          // the latest sent_ms of a command that was answered
-  open_requests<waiting> waiting_;
-  client_sessions served_;
+  mutable mutex mutex_;
+  leadership leader_ GUARDED_BY(mutex_);
+  std::optional<std::int64_t> lost_leader_ms_ GUARDED_BY(mutex_);  // the last time
+  std::int64_t last_response_ms_ GUARDED_BY(mutex_) = 0;           // from another node
+  std::int64_t answered_up_to_ms_ GUARDED_BY(mutex_) = 0;          // the latest sent_ms of a command that was answered
+  open_requests<waiting> waiting_ GUARDED_BY(mutex_);
+  client_sessions served_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::cluster

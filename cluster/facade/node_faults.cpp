@@ -103,7 +103,7 @@ result<json> node_faults::add(const json& fields) {
   auto f = parse_fault_request(fields);
   if (!f) return f.why();
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     f->id = ++last_id_;
   }
   auto message = fields;
@@ -136,7 +136,7 @@ void node_faults::receive(const std::string& message) {
   if (!f) throw decode_error(f.why().detail);
   f->id = id;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     last_id_ = std::max(last_id_, f->id);
     for (auto& known : all_) {
       if (known.id != f->id || known.asked.kind != node_fault_kind::zombie || known.asked.target != f->asked.target) continue;
@@ -163,7 +163,7 @@ void node_faults::begin(fault f) {
                                           std::chrono::milliseconds(a.delay_min_ms), std::chrono::milliseconds(a.delay_max_ms)});
   const bool pauses = a.kind == node_fault_kind::pause && f.to == parts_.node;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     all_.push_back(f);
   }
   update_this_node(f, true);
@@ -175,7 +175,7 @@ void node_faults::update_this_node(const fault& changed, bool has_begun) {
   if (changed.asked.kind == node_fault_kind::duplicate)
     for (const auto& node : parts_.nodes()) parts_.inject_connection_fault(node, {.duplicate = has_begun});
   machine_fault sum;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& f : all_) {
     if (f.to != parts_.node) continue;
     if (f.asked.kind == node_fault_kind::slow_disk) sum.sync_delay += std::chrono::milliseconds(f.asked.delay_max_ms);
@@ -188,7 +188,7 @@ void node_faults::update_this_node(const fault& changed, bool has_begun) {
 
 std::size_t node_faults::end(const std::function<bool(const fault&)>& which) {
   std::vector<fault> over;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   std::copy_if(all_.begin(), all_.end(), std::back_inserter(over), which);
   std::erase_if(all_, which);
   lock.unlock();
@@ -208,7 +208,7 @@ std::size_t node_faults::remove(std::optional<std::uint64_t> id) {
 void node_faults::tick() {
   const auto now = parts_.time.steady_ms();
   end([now](const fault& f) { return f.ends_ms <= now; });
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (now < announces_at_ms_) return;
   announces_at_ms_ = now + announce_every_ms;
   const auto present = all_;
@@ -219,14 +219,14 @@ void node_faults::tick() {
 }
 
 bool node_faults::is_zombie() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return std::ranges::any_of(all_, [this](const fault& f) { return f.asked.kind == node_fault_kind::zombie && f.to == parts_.node; });
 }
 
 json node_faults::all() {
   tick();
   auto shown = json::array();
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& f : all_) shown.push_back(show(f));
   return shown;
 }

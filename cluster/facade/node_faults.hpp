@@ -8,7 +8,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -18,6 +17,7 @@
 #include <crema/result.hpp>
 #include "actors/runtime/clock.hpp"
 #include "cluster/transport/peer_transport.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/ports/node_fault_port.hpp"
 
@@ -106,10 +106,10 @@ class node_faults final : public node_fault_port {
   static nlohmann::json show(const fault& f);
 
   const parts parts_;
-  std::mutex mutex_;
-  std::vector<fault> all_;
-  std::int64_t announces_at_ms_ = 0;
-  std::uint64_t last_id_ = 1'000'000;  ///< the actors count theirs from 1
+  mutex mutex_;
+  std::vector<fault> all_ GUARDED_BY(mutex_);
+  std::int64_t announces_at_ms_ GUARDED_BY(mutex_) = 0;
+  std::uint64_t last_id_ GUARDED_BY(mutex_) = 1'000'000;  ///< the actors count theirs from 1
 };
 
 }  // namespace crema::cluster

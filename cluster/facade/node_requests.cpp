@@ -58,24 +58,25 @@ void node_requests::ask_leader(const node_request& asked, node_responses done) {
 
 void node_requests::ask_all(const node_request& asked, std::function<void(std::vector<node_response>)> done) {
   struct gathering {
-    std::mutex mutex;
-    std::size_t ended = 0;
-    std::vector<node_response> answers;
+    crema::mutex mutex;
+    std::size_t ended GUARDED_BY(mutex) = 0;
+    std::vector<node_response> answers GUARDED_BY(mutex);
   };
   const auto nodes = parts_.reachable();
   if (nodes.empty()) return done({});
   const auto take = [all = std::make_shared<gathering>(), count = nodes.size(), done = std::move(done)](result<node_response> a) {
-    std::unique_lock lock(all->mutex);
+    unique_lock lock(all->mutex);
     if (a) all->answers.push_back(std::move(*a));
     if (++all->ended < count) return;
+    auto answers = std::move(all->answers);
     lock.unlock();
-    done(std::move(all->answers));
+    done(std::move(answers));
   };
   for (const auto& node : nodes) ask({asked, take, node, parts_.time.steady_ms()});
 }
 
 void node_requests::ask(waiting w) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto number = waiting_.add(std::move(w));
   lock.unlock();
   pass_on(number);
@@ -84,7 +85,7 @@ void node_requests::ask(waiting w) {
 // Sends another copy of the request's attempt, or begins one: with its addressee or the leader, which may be this node by now.
 void node_requests::pass_on(std::uint64_t number) {
   const auto leader = parts_.leader();
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto* w = waiting_.find(number);
   if (w == nullptr) return;
   const bool for_leader = w->addressee.empty();
@@ -109,14 +110,14 @@ void node_requests::pass_on(std::uint64_t number) {
   }
   const auto own = waiting_.take(number);
   lock.unlock();
-  const std::lock_guard handling(handler_mutex_);
+  const lock_guard handling(handler_mutex_);
   if (handler_)
     handler_(own.asked, own.done);
   else
     own.done(lost({}));
 }
 
-// Under the lock. Returns the request's new number, so late answers to the attempt match nothing.
+// Returns the request's new number, so late answers to the attempt match nothing.
 std::uint64_t node_requests::end_attempt(std::uint64_t number) {
   if (waiting_.find(number)->latest.node.empty()) return number;
   auto w = waiting_.take(number);
@@ -125,7 +126,7 @@ std::uint64_t node_requests::end_attempt(std::uint64_t number) {
 }
 
 void node_requests::answer_by(handler h) {
-  const std::lock_guard lock(handler_mutex_);
+  const lock_guard lock(handler_mutex_);
   handler_ = std::move(h);
 }
 
@@ -133,10 +134,10 @@ void node_requests::serve(const std::string& node, std::uint64_t number, forward
   const bool is_read = only_reads(request.asked);
   if (!is_read && request.receiver_session != session_)
     return (void)parts_.send(node, encode(request_kind::other_session, number, session_));
-  const std::lock_guard handling(handler_mutex_);
+  const lock_guard handling(handler_mutex_);
   if (!handler_) return;  // the node is starting, and takes a later copy; or it is stopping, and the peer will see the disconnect
   const command_id id{request.session, number};
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto seen = served_.receive(any_term, id, request.oldest_open);
   lock.unlock();
   if (seen.answer) return (void)parts_.send(node, std::move(*seen.answer));
@@ -145,7 +146,7 @@ void node_requests::serve(const std::string& node, std::uint64_t number, forward
     const auto self = weak.lock();
     if (!self) return;
     (void)self->parts_.send(node, std::move(message));  // first, so that no answer to a copy overtakes it
-    const std::lock_guard completing(self->mutex_);
+    const lock_guard completing(self->mutex_);
     self->served_.complete(any_term, id, std::move(to_copies));
   };
   if (const auto refusal = encode(request_kind::not_leading, number); request.for_leader && !leader_is_local())
@@ -157,7 +158,7 @@ void node_requests::serve(const std::string& node, std::uint64_t number, forward
 }
 
 void node_requests::receive_response(const std::string& node, std::uint64_t number, node_response a) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (const auto* const w = waiting_.find(number); w == nullptr || w->latest.node != node) return;
   const auto answered = waiting_.take(number);
   lock.unlock();
@@ -165,7 +166,7 @@ void node_requests::receive_response(const std::string& node, std::uint64_t numb
 }
 
 void node_requests::receive_session(const std::string& node, std::uint64_t number, std::uint64_t session) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto* const w = waiting_.find(number);
   if (w == nullptr || w->latest.node != node) return;
   sessions_[node] = session;
@@ -181,7 +182,7 @@ void node_requests::receive_session(const std::string& node, std::uint64_t numbe
 
 // Returns the request's new number, or 0 if the attempt has ended before.
 std::uint64_t node_requests::receive_refusal(const std::string& node, std::uint64_t number) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto* const w = waiting_.find(number);
   return w != nullptr && w->latest.node == node ? end_attempt(number) : 0;
 }
@@ -204,7 +205,7 @@ void node_requests::receive(const std::string& node, std::string_view message) {
 }
 
 void node_requests::lose(const std::string& node) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   sessions_.erase(node);
   const auto over =
       waiting_.take_if([&](const waiting& w) { return w.latest.node == node && (w.addressee == node || w.may_have_changed()); });
@@ -216,7 +217,7 @@ void node_requests::lose(const std::string& node) {
 void node_requests::tick() {
   if (leader_wait_timed_out_ && has_leader()) leader_wait_timed_out_ = false;
   const auto now_ms = parts_.time.steady_ms();
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto over = waiting_.take_if([&](const waiting& w) {
     return now_ms - w.asked_ms >= (!w.addressee.empty() ? each_limit_ms : w.latest.node.empty() ? without_leader_ms : leader_limit_ms);
   });

@@ -15,7 +15,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +22,7 @@
 #include "actors/runtime/clock.hpp"
 #include "cluster/facade/client_sessions.hpp"
 #include "cluster/facade/forwarded.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/ports/system_facade.hpp"
 
@@ -77,7 +77,7 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   struct forwarded;
   void ask(waiting w);
   void pass_on(std::uint64_t number);
-  std::uint64_t end_attempt(std::uint64_t number);
+  std::uint64_t end_attempt(std::uint64_t number) REQUIRES(mutex_);
   void serve(const std::string& node, std::uint64_t number, forwarded request);
   void receive_response(const std::string& node, std::uint64_t number, node_response a);
   void receive_session(const std::string& node, std::uint64_t number, std::uint64_t session);
@@ -86,12 +86,12 @@ class node_requests final : public other_nodes, public std::enable_shared_from_t
   const parts parts_;
   const std::uint64_t session_;  // random, and never 0
   std::atomic<bool> leader_wait_timed_out_ = false;
-  std::mutex mutex_;  // guards the next three
-  open_requests<waiting> waiting_;
-  std::map<std::string, std::uint64_t> sessions_;  // of other nodes, as last heard
-  client_sessions served_;
-  std::mutex handler_mutex_;
-  handler handler_;
+  mutex mutex_;
+  open_requests<waiting> waiting_ GUARDED_BY(mutex_);
+  std::map<std::string, std::uint64_t> sessions_ GUARDED_BY(mutex_);  // of other nodes, as last heard
+  client_sessions served_ GUARDED_BY(mutex_);
+  mutex handler_mutex_;
+  handler handler_ GUARDED_BY(handler_mutex_);
 };
 
 }  // namespace crema::cluster

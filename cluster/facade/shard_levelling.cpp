@@ -22,6 +22,7 @@ shard_levelling::shard_levelling(std::shared_ptr<environment> env)
 
 void shard_levelling::add(shard s) {
   shards_.push_back({std::move(s)});
+  const lock_guard lock(mutex_);
   promises_.emplace_back();
 }
 
@@ -43,14 +44,14 @@ void shard_levelling::stop() {
 
 std::uint64_t shard_levelling::watermark(shard_id of) const {
   const auto end = shards_[of].facade.next_offset();
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& p = promises_[of];
   if (end >= p.latest.first) p.watermark = std::max(p.watermark, p.latest.end);
   return std::max(end, p.watermark);
 }
 
 void shard_levelling::receive(shard_id from, actors::journal_gap promised) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (auto& latest = promises_[from].latest; promised.end > latest.end) latest = promised;
   const bool is_awaited = !raises_.empty();
   lock.unlock();
@@ -60,7 +61,7 @@ void shard_levelling::receive(shard_id from, actors::journal_gap promised) {
 
 void shard_levelling::raise_watermarks(shard_range of, std::function<void()> go) {
   const auto is_same = [&](const raise& r) { return r.goal == 0 && r.of.first == of.first && r.of.count == of.count; };
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (!go && std::ranges::any_of(raises_, is_same)) return;
   const auto delay = go ? 0ms : std::chrono::ceil<std::chrono::milliseconds>(raised_at_ + raise_interval_min - env_->now());
   raises_.push_back({of, std::move(go)});
@@ -70,7 +71,7 @@ void shard_levelling::raise_watermarks(shard_range of, std::function<void()> go)
 
 void shard_levelling::step_within(std::chrono::milliseconds delay) {
   const auto at = env_->now() + delay;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (steps_at_ <= at) return;
   steps_at_ = at;
   lock.unlock();
@@ -79,7 +80,7 @@ void shard_levelling::step_within(std::chrono::milliseconds delay) {
 
 instant shard_levelling::step() {
   const auto now = env_->now();
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (now < steps_at_) return steps_at_;
   steps_at_ = event_loop::when_woken;
   auto raises = std::exchange(raises_, {});

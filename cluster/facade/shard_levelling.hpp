@@ -9,12 +9,12 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "actors/node.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/state_listeners.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::cluster {
 
@@ -71,10 +71,10 @@ class shard_levelling {
   std::vector<std::unique_ptr<subscription>> subscriptions_;
   state_listeners listeners_;
 
-  mutable std::mutex mutex_;  // guards the next four
-  instant steps_at_ = event_loop::when_woken, raised_at_ = {};
-  std::vector<raise> raises_;
-  mutable std::vector<promises> promises_;  // by shard
+  mutable mutex mutex_;
+  instant steps_at_ GUARDED_BY(mutex_) = event_loop::when_woken, raised_at_ GUARDED_BY(mutex_) = {};
+  std::vector<raise> raises_ GUARDED_BY(mutex_);
+  mutable std::vector<promises> promises_ GUARDED_BY(mutex_);  // by shard
 
   const std::unique_ptr<event_loop> loop_;
 };

@@ -7,7 +7,6 @@
 #include <fstream>
 #include <future>
 #include <map>
-#include <mutex>
 #include <set>
 #include <stop_token>
 #include <utility>
@@ -15,6 +14,7 @@
 
 #include "actors/stored_queries.hpp"
 #include "cluster/host/linearizable_reads.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/queries/row_order.hpp"
@@ -131,7 +131,7 @@ class shard_server {
 
   /// Removes copies that nobody fetches any more.
   void tick() {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     for (auto& [backup, copy] : copies_) {
       if (time_.steady_ms() - copy.asked_ms < copy_forgotten_ms || copy.made.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
         continue;
@@ -145,7 +145,7 @@ class shard_server {
   void stop() {
     stop_.request_stop();
     for (const auto& worker : workers_) worker->stop();
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     const auto copies = std::exchange(copies_, {});
     lock.unlock();
     for (const auto& [backup, copy] : copies) env_.wait(copy.made, environment::no_limit);
@@ -154,7 +154,7 @@ class shard_server {
  private:
   // A long scan is asked for again while it runs. The repeat must not take another thread.
   void answer_once(const request_id& id, std::string_view asked, const reply& done) {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     if (!running_.insert(id).second) return;
     lock.unlock();
     auto made = answer(asked);
@@ -227,7 +227,7 @@ class shard_server {
   // Empty: it is still being made.
   std::string copy_for(std::uint64_t backup) {
     const auto directory = directory_ / std::to_string(backup);
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     auto& copy = copies_[backup];
     copy.asked_ms = time_.steady_ms();
     if (!copy.made.valid())
@@ -250,7 +250,7 @@ class shard_server {
     const auto backup = in.fixed64(), made_by = in.fixed64(), offset = in.varint();
     std::ifstream file(directory_ / std::to_string(backup) / storage::data_file_name, std::ios::binary);
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       const auto copy = copies_.find(backup);
       if (copy == copies_.end() || made_by != name_ || !file)
         return rejection::conflict("The leader of a shard changed during the copy; try again.");
@@ -266,19 +266,19 @@ class shard_server {
   void remove_copy(std::uint64_t backup) {
     std::error_code ignored;  // then the next start does it
     std::filesystem::remove_all(directory_ / std::to_string(backup), ignored);
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     copies_.erase(backup);
   }
 
   void post(std::function<void()> work) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (stop_.stop_requested()) return;
     work_.push_back(std::move(work));
     for (const auto& worker : workers_) worker->wake();
   }
 
   instant work() {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     if (work_.empty()) return event_loop::when_woken;
     const auto next = std::move(work_.front());
     work_.pop_front();
@@ -298,11 +298,11 @@ class shard_server {
     std::shared_future<void> made;
     std::int64_t asked_ms = 0;
   };
-  std::mutex mutex_;  // all below
+  mutex mutex_;
   std::stop_source stop_;
-  std::map<std::uint64_t, lent_copy> copies_;  // by the number of their backup
-  std::deque<std::function<void()>> work_;
-  std::set<request_id> running_;
+  std::map<std::uint64_t, lent_copy> copies_ GUARDED_BY(mutex_);  // by the number of their backup
+  std::deque<std::function<void()>> work_ GUARDED_BY(mutex_);
+  std::set<request_id> running_ GUARDED_BY(mutex_);
   std::array<std::unique_ptr<event_loop>, server_threads> workers_;
 };
 
@@ -318,7 +318,7 @@ class shard_calls {
   void call(std::string asked, reply done) {
     const auto to = whom_to_ask();
     const auto now_ms = parts_.time.steady_ms();
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     if (stopped_) {
       lock.unlock();
       return done(no_replica_answers());
@@ -367,20 +367,21 @@ class shard_calls {
     const auto now_ms = parts_.time.steady_ms();
     const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
     const bool is_down = parts_.is_down(), is_restarting = parts_.is_restarting();
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     for (const auto number : waiting_.numbers_if([&](const waiting&) { return is_restarting; })) {
       auto& deadline_ms = waiting_.find(number)->deadline_ms;
       deadline_ms = std::max(deadline_ms, now_ms + answer_after_restart_within.count());
     }
-    const auto late = waiting_.take_if([&](const waiting& w) { return stopped_ || is_down || now_ms >= w.deadline_ms; });
+    const bool fails_all = stopped_ || is_down;
+    const auto late = waiting_.take_if([&](const waiting& w) { return fails_all || now_ms >= w.deadline_ms; });
     held_.clear();      // they were never sent, so they count as lost
     last_for_row_ = 0;  // a lost question must not hold up later ones
-    pass_on(waiting_.numbers_if(may_be_lost), to, std::move(lock));
+    pass_on(waiting_.numbers_if(may_be_lost), to, lock);
     for (const auto& w : late) w.done(no_replica_answers());
   }
 
   void stop() {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     stopped_ = true;
     lock.unlock();
     tick();
@@ -404,7 +405,7 @@ class shard_calls {
       parts_.send(to, encode(call_kind::question, number) + asked);
   }
 
-  void pass_on(const std::vector<std::uint64_t>& numbers, const std::string& to, std::unique_lock<std::mutex> lock) {
+  void pass_on(const std::vector<std::uint64_t>& numbers, const std::string& to, unique_lock& lock) RELEASE(mutex_) {
     const auto now_ms = parts_.time.steady_ms();
     std::vector<std::pair<std::uint64_t, std::string>> questions;
     for (const auto number : numbers) {
@@ -414,20 +415,20 @@ class shard_calls {
       w->sent_ms = now_ms;
       questions.emplace_back(number, w->asked);
     }
-    lock.unlock();
+    lock.unlock(mutex_);
     for (const auto& [number, asked] : questions) pass_on(number, to, asked);
   }
 
   void pass_on_held() {
     const auto to = whom_to_ask();
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     if (!held_.empty()) last_for_row_ = held_.back();
     const auto numbers = std::exchange(held_, {});
-    pass_on(numbers, to, std::move(lock));
+    pass_on(numbers, to, lock);
   }
 
   void take(std::uint64_t number, result<std::string> answer) {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     auto* const w = waiting_.find(number);
     if (w == nullptr) return;  // it was sent twice, or is too late
     if (!answer && answer.why().kind == rejection_kind::stopped) return w->sent_to.clear();
@@ -440,11 +441,11 @@ class shard_calls {
 
   const shard_reader::parts& parts_;
   shard_server& server_;
-  std::mutex mutex_;
-  open_requests<waiting> waiting_;
-  std::uint64_t last_for_row_ = 0;   // the last question for a row that was sent
-  std::vector<std::uint64_t> held_;  // such questions, until that is answered
-  bool stopped_ = false;
+  mutex mutex_;
+  open_requests<waiting> waiting_ GUARDED_BY(mutex_);
+  std::uint64_t last_for_row_ GUARDED_BY(mutex_) = 0;   // the last question for a row that was sent
+  std::vector<std::uint64_t> held_ GUARDED_BY(mutex_);  // such questions, until that is answered
+  bool stopped_ GUARDED_BY(mutex_) = false;
 };
 
 namespace {

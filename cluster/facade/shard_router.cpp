@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include <crema/placement.hpp>
@@ -16,6 +15,7 @@
 #include "cluster/facade/merged_page.hpp"
 #include "cluster/facade/shard_levelling.hpp"
 #include "cluster/host/cluster_status.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
@@ -35,17 +35,18 @@ class gathering {
  public:
   gathering(std::size_t open, std::function<void(std::optional<rejection>)> done) : open_(open), done_(std::move(done)) {}
   void add(std::optional<rejection> why) {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     if (why && !why_) why_ = std::move(why);
     if (--open_ > 0) return;
+    auto first = std::move(why_);
     lock.unlock();
-    done_(std::move(why_));
+    done_(std::move(first));
   }
 
  private:
-  std::mutex mutex_;
-  std::size_t open_;
-  std::optional<rejection> why_;
+  mutex mutex_;
+  std::size_t open_ GUARDED_BY(mutex_);
+  std::optional<rejection> why_ GUARDED_BY(mutex_);
   const std::function<void(std::optional<rejection>)> done_;
 };
 
@@ -209,14 +210,14 @@ void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done
 // Asks all shards at once for a view's row. Unless the view adds up, the first that has the row answers, so that no other is needed.
 void shard_router::fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done) {
   struct found_parts {
-    std::mutex mutex;
-    std::optional<stored_row> row;
-    row_handler done;  // empty once it was called
+    explicit found_parts(row_handler tell) : done(std::move(tell)) {}
+    crema::mutex mutex;
+    std::optional<stored_row> row GUARDED_BY(mutex);
+    row_handler done GUARDED_BY(mutex);  // empty once it was called
   };
-  const auto found = std::make_shared<found_parts>();
-  found->done = std::move(done);
+  const auto found = std::make_shared<found_parts>(std::move(done));
   const auto answer = [found](std::optional<rejection> why) {
-    std::unique_lock lock(found->mutex);
+    unique_lock lock(found->mutex);
     const auto tell = std::exchange(found->done, nullptr);
     auto row = std::exchange(found->row, std::nullopt);
     lock.unlock();
@@ -228,7 +229,7 @@ void shard_router::fetch_parts(shard_range parts, collection_ref from, std::uint
       if (!part) return all->add(part.why());
       const bool is_whole = *part && !adds_up(from);
       try {
-        const std::lock_guard lock(found->mutex);
+        const lock_guard lock(found->mutex);
         if (!is_whole || !found->row) add_part(system().views[from.index], found->row, std::move(*part));
       } catch (const query_rejected& e) { return all->add(e.why()); }
       is_whole ? answer(std::nullopt) : all->add(std::nullopt);

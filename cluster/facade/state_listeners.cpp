@@ -9,7 +9,7 @@ std::unique_ptr<subscription> state_listeners::add(std::function<void()> wake) {
    public:
     listening(std::shared_ptr<list> in, std::list<std::function<void()>>::iterator at) : in_(std::move(in)), at_(at) {}
     ~listening() override {
-      const std::lock_guard lock(in_->mutex);
+      const lock_guard lock(in_->mutex);
       in_->all.erase(at_);
     }
 
@@ -17,17 +17,17 @@ std::unique_ptr<subscription> state_listeners::add(std::function<void()> wake) {
     const std::shared_ptr<list> in_;
     const std::list<std::function<void()>>::iterator at_;
   };
-  const std::lock_guard lock(list_->mutex);
+  const lock_guard lock(list_->mutex);
   return std::make_unique<listening>(list_, list_->all.insert(list_->all.end(), std::move(wake)));
 }
 
 void state_listeners::wake() {
-  const std::lock_guard lock(list_->mutex);
+  const lock_guard lock(list_->mutex);
   for (const auto& w : list_->all) w();
 }
 
 bool state_listeners::empty() const {
-  const std::lock_guard lock(list_->mutex);
+  const lock_guard lock(list_->mutex);
   return list_->all.empty();
 }
 

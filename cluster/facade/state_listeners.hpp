@@ -3,8 +3,8 @@
 #include <functional>
 #include <list>
 #include <memory>
-#include <mutex>
 
+#include "core/base/process/mutex.hpp"
 #include "core/ports/event_port.hpp"
 
 namespace crema::cluster {
@@ -18,8 +18,8 @@ class state_listeners {
 
  private:
   struct list {
-    std::mutex mutex;
-    std::list<std::function<void()>> all;
+    crema::mutex mutex;
+    std::list<std::function<void()>> all GUARDED_BY(mutex);
   };
   const std::shared_ptr<list> list_ = std::make_shared<list>();
 };

@@ -34,7 +34,7 @@ void fitness_monitor::measure(const std::function<void()>& sync) {
   const auto began = env_->now();
   sync();
   const auto took = env_->now() - began;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   sync_time_ += took;
   ++syncs_;
 }
@@ -45,18 +45,18 @@ void fitness_monitor::receive(const std::string& node, std::string_view report) 
   for (auto& c : std::exchange(received.crashes, {})) process::quarantine::add(std::move(c));  // a new leader waits for such reports
   const auto refused = std::exchange(received.refused_senders, {});
   process::sender_quarantine::of_process().set_terms_of(node, {refused.begin(), refused.end()}, process::sender_quarantine::wall_ms());
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   idle_terms_[node] = {env_->now(), std::exchange(received.idle_terms, {})};
   detector_.receive(node, std::move(received), wall_ms, env_->now());
 }
 
 std::shared_ptr<const fitness_view> fitness_monitor::view() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return view_;
 }
 
 std::optional<instant> fitness_monitor::idle_at(const std::string& node, shard_id shard, std::uint64_t term) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto found = idle_terms_.find(node);
   if (found == idle_terms_.end()) return std::nullopt;
   const auto& [at, terms] = found->second;
@@ -64,7 +64,7 @@ std::optional<instant> fitness_monitor::idle_at(const std::string& node, shard_i
 }
 
 bool fitness_monitor::claim_balancing(instant now) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (now < balances_at_) return false;
   balances_at_ = now + report_age_max;
   return true;
@@ -75,7 +75,7 @@ instant fitness_monitor::step() {
   constexpr std::chrono::minutes tells_crashes_for{1};
   const auto now = env_->now();
   auto seen = observe(now);
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (syncs_ > 0)
     seen.sync = std::chrono::duration_cast<std::chrono::microseconds>(std::exchange(sync_time_, {}) / std::exchange(syncs_, 0));
   const auto after = std::make_shared<const fitness_view>(detector_.step(seen, now));

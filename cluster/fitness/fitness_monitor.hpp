@@ -7,13 +7,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "actors/runtime/clock.hpp"
 #include "cluster/fitness/defect_detector.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::cluster {
@@ -73,13 +73,13 @@ class fitness_monitor {
   std::map<defect, telemetry::gauge> unfit_;
   const telemetry::gauge clock_offset_, duplicates_;
 
-  mutable std::mutex mutex_;                                                          // guards the next six; no callbacks under it
-  std::map<std::string, std::pair<instant, std::vector<std::uint64_t>>> idle_terms_;  // by node
-  defect_detector detector_;
-  std::shared_ptr<const fitness_view> view_;
-  instant::duration sync_time_{0};  // since the last step
-  std::int64_t syncs_ = 0;
-  instant balances_at_;
+  mutable mutex mutex_;                                                                                  // no callbacks under it
+  std::map<std::string, std::pair<instant, std::vector<std::uint64_t>>> idle_terms_ GUARDED_BY(mutex_);  // by node
+  defect_detector detector_ GUARDED_BY(mutex_);
+  std::shared_ptr<const fitness_view> view_ GUARDED_BY(mutex_);
+  instant::duration sync_time_ GUARDED_BY(mutex_){0};  // since the last step
+  std::int64_t syncs_ GUARDED_BY(mutex_) = 0;
+  instant balances_at_ GUARDED_BY(mutex_);
 
   const std::unique_ptr<event_loop> loop_;
 };

@@ -12,12 +12,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include <crema/result.hpp>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::cluster {
 
@@ -101,30 +102,31 @@ class shared_reads {
 
   /// Adds a read to the batch that the next close() ends.
   void gather(read_handler go) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     gathered_.push_back(std::move(go));
   }
   /// Ends the batch; its reads share one request. `now_ms`: on the clock of current_at_ms().
   void close(linearizable_reads::time now, std::int64_t now_ms) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (gathered_.empty()) return;
-    const auto end = [this, now_ms, all = std::make_shared<group>(std::exchange(gathered_, {}))](std::optional<rejection> why) {
-      if (!why) current_at_ms_ = std::max(current_at_ms_, now_ms);
-      ended_.emplace_back(std::move(*all), std::move(why));
-    };
+    const auto end = [this, now_ms, all = std::make_shared<group>(std::exchange(gathered_, {}))](std::optional<rejection> why)
+                         REQUIRES(mutex_) {
+                           if (!why) current_at_ms_ = std::max(current_at_ms_, now_ms);
+                           ended_.emplace_back(std::move(*all), std::move(why));
+                         };
     reads_.add(end, now);
   }
   void answer(std::uint64_t number, std::uint64_t index) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     reads_.answer(number, index);
   }
   void postpone_expiry(linearizable_reads::time now) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     reads_.postpone_expiry(now);
   }
   /// `ask`: as in linearizable_reads; called under the lock. `applied`: the applied index, or nullopt if unchanged.
   void advance(auto ask, linearizable_reads::time now, std::optional<std::uint64_t> applied = {}) {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     applied_ = applied.value_or(applied_);
     reads_.advance(ask, applied_, now);
     const auto ended = std::exchange(ended_, {});
@@ -135,25 +137,25 @@ class shared_reads {
 
   /// Before an empty state takes the place of the present one.
   void forget_state() {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     applied_ = 0;
     current_at_ms_ = -1;
   }
   /// The last time at which the state was known to have all acknowledged changes; -1 if never.
   std::int64_t current_at_ms() const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return current_at_ms_;
   }
 
  private:
   using group = std::vector<read_handler>;
 
-  mutable std::mutex mutex_;
-  group gathered_;
-  linearizable_reads reads_;
-  std::vector<std::pair<group, std::optional<rejection>>> ended_;
-  std::uint64_t applied_ = 0;
-  std::int64_t current_at_ms_ = -1;
+  mutable mutex mutex_;
+  group gathered_ GUARDED_BY(mutex_);
+  linearizable_reads reads_ GUARDED_BY(mutex_);
+  std::vector<std::pair<group, std::optional<rejection>>> ended_ GUARDED_BY(mutex_);
+  std::uint64_t applied_ GUARDED_BY(mutex_) = 0;
+  std::int64_t current_at_ms_ GUARDED_BY(mutex_) = -1;
 };
 
 }  // namespace crema::cluster

@@ -213,7 +213,7 @@ void membership::retire_replica(replica& here, time now) const {
   }
   std::erase_if(spare, [&](replica_id id) { return id == here.id() || has(wanted, id); });
   // Those that do not run go first, or they could become half of the voters.
-  std::ranges::stable_partition(spare, [&](replica_id id) { return !is_running(id, now); });
+  std::stable_partition(spare.begin(), spare.end(), [&](replica_id id) { return !is_running(id, now); });
   if (!spare.empty()) (void)here.agreement().change_members(without(who.voters, spare[0]), without(who.learners, spare[0]));
 }
 

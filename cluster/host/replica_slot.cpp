@@ -103,7 +103,10 @@ bool replica_slot::repair(std::uint64_t index) {
     std::filesystem::create_hard_link(parts_.directory / storage::data_file_name, kept / storage::data_file_name, unsupported);
   };
   const auto alone = readers_.state.replacing();
-  if (!replica_->repair(replica_->mended_state(), index, keep_damaged)) return std::filesystem::remove_all(replica_->mended_state()), false;
+  if (!replica_->repair(replica_->mended_state(), index, keep_damaged)) {
+    std::filesystem::remove_all(replica_->mended_state());
+    return false;
+  }
   replica_.reset();
   replica_ = std::make_unique<replica>(parts_);
   replica_->advance();

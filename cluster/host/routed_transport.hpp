@@ -8,12 +8,12 @@
 
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
 #include "cluster/host/host_messages.hpp"
 #include "cluster/transport/peer_transport.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::cluster {
 
@@ -30,7 +30,7 @@ class routed_transport {
 
   /// Returns false if the message was dropped.
   bool send(const std::string& node, host_channel channel, std::string message) {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     const auto route = routes_.find(node);
     const auto via = route == routes_.end() ? std::string() : route->second;
     lock.unlock();
@@ -38,14 +38,14 @@ class routed_transport {
     return port_->send(via, relay_channel, encode(relayed_message{node_, node, channel, message}));
   }
   void set_routes(route_table routes) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     routes_ = std::move(routes);
   }
   /// Other nodes, directly or by a relay.
   std::vector<std::string> reachable() const {
     std::vector<std::string> nodes;
     const auto all = port_->state();
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     for (const auto& l : all)
       if ((l.up && l.node == l.reported_name) || routes_.contains(l.node)) nodes.push_back(l.node);
     return nodes;
@@ -53,8 +53,8 @@ class routed_transport {
 
  private:
   std::string node_;
-  mutable std::mutex mutex_;  // the transport thread locks it, so never call the transport under it
-  route_table routes_;
+  mutable mutex mutex_;  // the transport thread locks it, so never call the transport under it
+  route_table routes_ GUARDED_BY(mutex_);
   std::unique_ptr<peer_transport> port_;
 };
 

@@ -106,7 +106,7 @@ void shard_host::stop() {
 
 instant shard_host::step_machine() try {
   if (!is_running_ || machine_.awaits_disk()) return event_loop::when_woken;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto inputs = std::exchange(inputs_, {});
   lock.unlock();
   const auto now = env_.now();
@@ -124,7 +124,7 @@ instant shard_host::step_machine() try {
 }
 
 instant shard_host::step_runner() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto [lead, version, failure] = std::tuple(status_.lead, status_.leadership_version, actors_failure_);
   lock.unlock();
   const bool had_leader = facade_.requests->has_leader();
@@ -135,7 +135,7 @@ instant shard_host::step_runner() {
 
 void shard_host::post(input::any what, bool is_urgent) {
   constexpr std::size_t inputs_max = 10'000;  // they pile up while the disk hangs; any message may be lost
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (inputs_.size() >= inputs_max && std::holds_alternative<input::message>(what)) return;
   inputs_.push_back(std::move(what));
   lock.unlock();
@@ -143,7 +143,7 @@ void shard_host::post(input::any what, bool is_urgent) {
 }
 
 void shard_host::publish(const shard_status& status) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const bool has_advanced = status.view.applied != status_.view.applied,
              has_other_lead = status.leadership_version != status_.leadership_version;
   // Another history comes with a leader's snapshot or metadata, so never to a leader.
@@ -159,7 +159,7 @@ void shard_host::publish(const shard_status& status) {
 }
 
 void shard_host::set_actors_failure(const std::string& why) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   actors_failure_ = why;
   lock.unlock();
   runner_loop_->wake();
@@ -191,7 +191,7 @@ bool shard_host::take_read(const input::message& m) {
     advance_reads();
     return true;
   }
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const bool is_voter = status_.view.is_voter(m.node);
   lock.unlock();
   if (!is_voter || !readers_.use_lease(to_ms(env_.now()))) return false;
@@ -238,7 +238,7 @@ void shard_host::await_linearizable(read_handler go) {
 // Any thread may send a question to another leader for the first time. The machine sends repeats, and asks Raft.
 void shard_host::advance_reads() {
   const auto ask = [this](std::uint64_t question) {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     const auto leader = status_.lead.is_here ? std::string() : status_.lead.node;
     lock.unlock();
     if (!leader.empty() && readers_.last_question.exchange(question) != question && send(leader, read_channel, encode(question)))
@@ -293,7 +293,7 @@ bool shard_host::poll_request(const std::function<void(std::function<void(progre
 }
 
 cluster_view shard_host::view() const {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto view = status_.view;
   lock.unlock();
   for (const auto& l : peer_connections_.port().state()) view.peer_connections[l.node] = l;
@@ -308,7 +308,7 @@ cluster_view shard_host::view() const {
 }
 
 std::uint64_t shard_host::applied() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return status_.view.applied;
 }
 
@@ -318,13 +318,13 @@ std::vector<condition> shard_host::conditions(const system_declaration& system) 
 
 std::vector<std::string> shard_host::nodes() const {
   std::vector<std::string> all;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& [name, row] : status_.view.nodes) all.push_back(name);
   return all;
 }
 
 std::string shard_host::unpurged_node(std::uint64_t purge) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto& known = status_.view;
   for (const auto& [name, row] : known.nodes) {
     const auto report = known.reports.find(name);
@@ -335,28 +335,28 @@ std::string shard_host::unpurged_node(std::uint64_t purge) const {
 
 bool shard_host::takes_requests() const {
   if (signs_.is_stalled(env_.now()) || parts_.fitness->view()->leaves_requests_to_others()) return false;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return status_.takes_requests;
 }
 
 bool shard_host::leads() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return status_.lead.is_here && status_.lead.term == runner_.term();
 }
 
 bool shard_host::has_cluster() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return status_.has_cluster;
 }
 
 bool shard_host::knows_leader() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return status_.view.agreement.leader != 0;
 }
 
 std::string shard_host::history() const {
   if (auto own = storage::find_history(readers_.state)) return std::move(*own);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return status_.reported_history;
 }
 

@@ -18,7 +18,6 @@
 #include <functional>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
@@ -28,6 +27,7 @@
 #include "cluster/host/actor_runner.hpp"
 #include "cluster/host/shard_machine.hpp"
 #include "core/base/process/lifetime_guard.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::cluster {
@@ -158,10 +158,10 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::shared_future<void> may_have_executed_;
   std::atomic<progress> request_{progress::none};
 
-  mutable std::mutex mutex_;  // guards the next three; no callbacks under it
-  std::vector<input::any> inputs_;
-  shard_status status_;
-  std::string actors_failure_;
+  mutable mutex mutex_;  // no callbacks under it
+  std::vector<input::any> inputs_ GUARDED_BY(mutex_);
+  shard_status status_ GUARDED_BY(mutex_);
+  std::string actors_failure_ GUARDED_BY(mutex_);
 
   const std::shared_ptr<event_loop> machine_loop_, runner_loop_;  // the log may keep the first one's waker
   std::atomic<bool> is_down_{false}, is_restarting_{false};

@@ -351,8 +351,8 @@ void shard_machine::broadcast_metadata() {
   const bool is_time_for_all = beat_of(now_) >= beat_of(broadcast_at_) + (has_advanced ? 1 : 2);
   std::erase_if(watched_until_, [this](const auto& w) { return w.second <= now_; });
   const bool is_new_term = !broadcast_ || broadcast_->term != replica_->agreement().status().term || broadcast_->who != replica_->who();
-  const bool is_time_for_watchers =
-      watched_until_.empty() ? (pacing_.drop_metadata(), false) : pacing_.claim_metadata_send(replica_->applied(), now_);
+  if (watched_until_.empty()) pacing_.drop_metadata();
+  const bool is_time_for_watchers = !watched_until_.empty() && pacing_.claim_metadata_send(replica_->applied(), now_);
   if (!is_time_for_all && !is_new_term && !is_time_for_watchers) return;
   auto metadata = replica_.make_metadata();
   const auto message = encode(metadata);

@@ -61,7 +61,7 @@ void shard_member::stop() {
 }
 
 actors::stored_feed::leader shard_member::leading() const {
-  const std::lock_guard lock(leading_mutex_);
+  const lock_guard lock(leading_mutex_);
   return {leading_.lock(), leads_begun_};
 }
 
@@ -110,7 +110,7 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
   auto state = parts_.wrap_store(
       storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.filter_learnt), given);
   auto started = parts_.start_actors(std::move(state), std::move(given), runtime);
-  const std::lock_guard lock(leading_mutex_);
+  const lock_guard lock(leading_mutex_);
   leading_ = started.node;
   ++leads_begun_;
   return {std::move(started.node), std::move(started.stop)};

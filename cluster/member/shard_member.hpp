@@ -1,12 +1,12 @@
 #pragma once
 
 #include <memory>
-#include <mutex>
 #include <span>
 
 #include "actors/stored_feed.hpp"
 #include "cluster/member/faulty_machine.hpp"
 #include "cluster/member/member.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::cluster {
 
@@ -62,9 +62,9 @@ class shard_member final : public member {
   running_actors start_actors(storage::store& on, std::function<void(const std::string&)> on_failure);
 
   const parts parts_;
-  mutable std::mutex leading_mutex_;
-  std::weak_ptr<actors::node> leading_;  // while this node leads
-  std::uint64_t leads_begun_ = 0;
+  mutable mutex leading_mutex_;
+  std::weak_ptr<actors::node> leading_ GUARDED_BY(leading_mutex_);  // while this node leads
+  std::uint64_t leads_begun_ GUARDED_BY(leading_mutex_) = 0;
   shard_host host_;
   const std::shared_ptr<shard_reader> reader_;
   const actors::stored_queries queries_;

@@ -36,6 +36,11 @@ constexpr std::uint64_t no_share = ~std::uint64_t{0};
 
 bool is_gateway(const member_dependencies& p) { return !p.node.system->microservices.empty() && p.cluster.microservice.empty(); }
 
+std::filesystem::path created(std::filesystem::path directory) {
+  storage::make_private_directories(directory);
+  return directory;
+}
+
 member_dependencies with_small_log(member_dependencies p) {
   p.store.log.log.segment_bytes = share_of(p.store.log.log.segment_bytes, no_share, 1U << 20U);
   return p;
@@ -46,7 +51,7 @@ member_dependencies with_small_log(member_dependencies p) {
 sharded_member::sharded_member(const member_dependencies& p)
     : env_(p.env),
       directory_(p.directory),
-      lock_((storage::make_private_directories(p.directory), p.directory)),
+      lock_(created(directory_)),
       levelling_(env_),
       joining_(env_->make_loop(loop_kind::waiting, [this] { return step_joining(); })) {
   const auto& system = *p.node.system;
@@ -100,7 +105,7 @@ sharded_member::sharded_member(const member_dependencies& p)
       return start(std::move(state), std::move(parts), settings);
     };
     of_shard.old_numbers = [this] {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       return old_numbers_;
     };
     of_shard.on_receipt = [this](const actors::batch_receipt& r) {
@@ -176,7 +181,7 @@ instant sharded_member::step_joining() {
 }
 
 void sharded_member::load_shard_map(const std::string& listed) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (!shard_map_->has_loaded()) shard_map_->learn(old_numbers_.emplace(listed));
 }
 

@@ -3,12 +3,12 @@
 #include <atomic>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 #include "cluster/facade/shard_levelling.hpp"
 #include "cluster/facade/shard_router.hpp"
 #include "cluster/member/shard_member.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
@@ -43,9 +43,9 @@ class sharded_member final : public member {
   std::unique_ptr<shard_router> facade_;
   shard_levelling levelling_;
 
-  std::mutex mutex_;                        // for the learning of shard_map_
-  std::optional<std::string> old_numbers_;  // what it has learnt
-  std::optional<instant> serves_since_;     // any shard
+  mutex mutex_;                                                // for the learning of shard_map_
+  std::optional<std::string> old_numbers_ GUARDED_BY(mutex_);  // what it has learnt
+  std::optional<instant> serves_since_;                        // any shard; only step_joining() uses it
   std::atomic<bool> has_joined_{false};
   const std::unique_ptr<event_loop> joining_;
 };

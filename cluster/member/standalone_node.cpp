@@ -28,7 +28,7 @@ void discard_if_damaged_and_unneeded(storage::shared_log& log, const member_depe
 
 standalone_node::local_shard::local_shard(std::shared_ptr<storage::store> data, actors::node_dependencies parts,
                                           const actors::runtime_settings& settings)
-    : store(std::move(data)), node((parts.store = store.get(), parts), settings), feed(*parts.system, *store, [this] {
+    : store(std::move(data)), node(parts, settings), feed(*parts.system, *store, [this] {
         return actors::stored_feed::leader{pointer_to_actors(), 1};
       }) {}
 
@@ -57,6 +57,7 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
     if (!p.recent_commits.empty()) options.log.recent_commits = p.recent_commits.at(shard);
     auto data =
         p.wrap_store(storage::open_node_store(count > 1 ? p.directory / storage::name_of_shard(shard) : p.directory, options), parts);
+    parts.store = data.get();
     auto& added = shards_.emplace_back(std::move(data), std::move(parts), runtime);
     if (levelling_)
       levelling_->add({added.node, std::bind_front(&actors::node::subscribe, &added.node), [&added] { return added.pointer_to_actors(); }});

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <ctime>
-#include <mutex>
 #include <utility>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 
 namespace crema::cluster {
@@ -36,7 +36,7 @@ class system_environment final : public environment {
   // Each shard asks, so a sample serves for a while.
   resource_usage usage(const std::filesystem::path& directory) override {
     constexpr std::chrono::milliseconds sample_min{400};
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     const std::chrono::duration<double> passed = now() - sampled_at_;
     if (passed < sample_min) return usage_;
     sampled_at_ = now();
@@ -75,10 +75,10 @@ class system_environment final : public environment {
  private:
   const std::shared_ptr<process::loop_pool> replicas_, log_, waiting_;
   const std::chrono::nanoseconds started_ = since_boot();
-  std::mutex mutex_;
-  instant sampled_at_ = instant(-std::chrono::seconds(1));
-  std::clock_t used_ = std::clock();
-  resource_usage usage_;
+  mutex mutex_;
+  instant sampled_at_ GUARDED_BY(mutex_) = instant(-std::chrono::seconds(1));
+  std::clock_t used_ GUARDED_BY(mutex_) = std::clock();
+  resource_usage usage_ GUARDED_BY(mutex_);
 };
 
 }  // namespace

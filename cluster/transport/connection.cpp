@@ -230,12 +230,12 @@ std::string engine::announce_settings() const {
 // A member that was there first stays, or else restricting one node would stop all others. A node that has run alone is no member yet: at
 // the start of a whole cluster, the order must not matter.
 std::vector<std::string> engine::compare_settings(const std::string& node, std::string_view announced) {
-  if (announced.empty() || settings.shared.empty() || node == owner.node || !objection_to_self.empty()) return {};
+  if (announced.empty() || settings.shared.empty() || node == owner.node || !objection().empty()) return {};
   const auto other = decode<announced_settings>(announced);
   const auto up_ms = static_cast<std::uint64_t>((steady::now() - started_at) / std::chrono::milliseconds(1));
   const bool was_member_first = has_met_peer && cluster_id != 0 && up_ms > other.up_ms;
   if (auto objection = was_member_first ? std::nullopt : objection_to_opening(settings, other.changed, "on " + node)) {
-    const std::lock_guard lock(objection_mutex);
+    const lock_guard lock(objection_mutex);
     objection_to_self = std::move(*objection);
     return {};
   }

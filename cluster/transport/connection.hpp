@@ -19,13 +19,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "cluster/transport/frame.hpp"
 #include "cluster/transport/peer_transport.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/encoding/codec.hpp"
 
@@ -127,9 +127,14 @@ struct engine {
   std::atomic<std::uint64_t> cluster_id{0};  ///< 0: none yet
   const std::uint64_t incarnation = process::random_number();
   const steady::time_point started_at = steady::now();
-  bool has_met_peer = false;                ///< one whose settings did not refuse this node
-  mutable std::mutex objection_mutex = {};  ///< guards the next one, which only the transport thread changes
-  std::string objection_to_self = {};       ///< as refusals::of_this_node
+  bool has_met_peer = false;  ///< one whose settings did not refuse this node
+  mutable mutex objection_mutex = {};
+  std::string objection_to_self GUARDED_BY(objection_mutex) = {};  ///< as refusals::of_this_node
+
+  std::string objection() const {
+    const lock_guard lock(objection_mutex);
+    return objection_to_self;
+  }
 
   /// Whether this node and another one belong together, as far as both know.
   bool is_of_cluster(std::uint64_t other) const noexcept { return other == 0 || cluster_id == 0 || other == cluster_id; }

@@ -82,7 +82,10 @@ class file_pieces {
     pass(piece);
   }
 
-  void restart() noexcept { place_ = 0, digest_ = 0; }
+  void restart() noexcept {
+    place_ = 0;
+    digest_ = 0;
+  }
 
   /// Ends the file at the present place, and syncs it.
   void finish() {
@@ -262,13 +265,22 @@ class file_receiver : public connection_handler, public std::enable_shared_from_
     if (f.payload.size() > bytes_ - file_->place()) throw_bad_frame(f);
     c.stop_reading();
     engine_.on_disk(
-        c, [file = file_, piece = std::string(f.payload)] { return file->write(piece), true; }, [&c](bool) { c.resume_reading(); });
+        c,
+        [file = file_, piece = std::string(f.payload)] {
+          file->write(piece);
+          return true;
+        },
+        [&c](bool) { c.resume_reading(); });
   }
 
   void finish(connection& c, std::uint64_t digest) {
     c.stop_reading();
     engine_.on_disk(
-        c, [file = file_, path = path_, bytes = bytes_, digest] { return put_in_place(*file, path, bytes, digest), true; },
+        c,
+        [file = file_, path = path_, bytes = bytes_, digest] {
+          put_in_place(*file, path, bytes, digest);
+          return true;
+        },
         [self = shared_from_this(), &c](bool) {
           c.send({frame_kind::file_arrived, 0, {}});
           c.resume_reading();

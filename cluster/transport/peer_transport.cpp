@@ -62,7 +62,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   // Any thread.
   void set_address(const std::string& address) {
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       if (std::exchange(state_.address, address) == address) return;
     }
     net::post(engine_.io, [self = shared_from_this()] {
@@ -74,13 +74,13 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   }
 
   std::string address() const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return state_.address;
   }
 
   bool send(std::uint32_t channel, std::string message) {
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       if (fault_.lost > 0 && std::uniform_real_distribution<>()(rng_) < fault_.lost) return true;
       if (fault_.delay_max.count() > 0 || !delayed_.empty()) {
         std::uniform_int_distribution<std::int64_t> delay(fault_.delay_min.count(), fault_.delay_max.count());
@@ -100,7 +100,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   }
 
   peer_status state() const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     auto s = state_;
     s.since = std::chrono::duration_cast<std::chrono::milliseconds>(steady::now() - changed_at_);
     return s;
@@ -108,7 +108,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
 
   void fire_fault(const connection_fault& fault) {
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       fault_ = fault;
     }
     if (!fault.cut) return;
@@ -118,7 +118,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   }
 
   connection_fault injected() const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return fault_;
   }
 
@@ -147,7 +147,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     if (f.kind == frame_kind::welcome) return come_up(c, decode<welcome>(f.payload));
     if (f.kind != frame_kind::pong) throw_bad_frame(f);
     if (f.number != ping_) return;
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     state_.round_trip = std::chrono::duration_cast<std::chrono::microseconds>(steady::now() - pinged_at_);
   }
 
@@ -166,7 +166,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     owes_ping_ = false;
     bool was_up = false, is_news = false;
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       was_up = std::exchange(state_.up, false);
       if (was_up) changed_at_ = steady::now();
       is_news = std::exchange(state_.last_error, why) != why || was_up;
@@ -192,11 +192,11 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   void come_up(connection& c, const welcome& w) {
     if (!engine_.is_of_cluster(w.cluster_id)) return c.close(std::string(another_cluster));
     auto differences = engine_.compare_settings(w.node, w.settings);
-    if (!engine_.objection_to_self.empty()) return c.close(engine_.objection_to_self);
+    if (const auto objection = engine_.objection(); !objection.empty()) return c.close(objection);
     failed_dials_ = 0;
     incarnation_ = w.incarnation;
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       state_.reported_name = w.node;
       state_.cluster_id = w.cluster_id;
       state_.differences = std::move(differences);
@@ -224,7 +224,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   // Any thread.
   void write_soon() {
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       if (std::exchange(writes_, true)) return;
     }
     net::post(engine_.io, [self = shared_from_this()] { self->write_next(); });
@@ -235,7 +235,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     if (!c || c->writing()) return;  // on_written() calls again
     std::string frames;
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       frames = queue_.take();
       writes_ = !frames.empty();
       state_.bytes_sent += frames.size();
@@ -248,7 +248,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   void send_delayed() {
     std::optional<steady::time_point> next;
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       for (; !delayed_.empty() && delayed_.front().due <= steady::now(); delayed_.pop_front())
         if (!state_.up || !queue_.push(delayed_.front().channel, std::move(delayed_.front().message))) ++state_.messages_dropped;
       if (!delayed_.empty()) next = delayed_.front().due;
@@ -271,11 +271,11 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   std::uint32_t ping_ = 0;  // the latest
   steady::time_point pinged_at_;
 
-  mutable std::mutex mutex_;  // what follows
-  peer_status state_;
-  steady::time_point changed_at_ = steady::now();
-  message_queue queue_;
-  bool writes_ = false;  // write_next() will be called
+  mutable mutex mutex_;
+  peer_status state_ GUARDED_BY(mutex_);
+  steady::time_point changed_at_ GUARDED_BY(mutex_) = steady::now();
+  message_queue queue_ GUARDED_BY(mutex_);
+  bool writes_ GUARDED_BY(mutex_) = false;  // write_next() will be called
 
   // Of an injected fault
   struct delayed {
@@ -283,9 +283,9 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     std::uint32_t channel = 0;
     std::string message;
   };
-  connection_fault fault_;
-  std::minstd_rand rng_;
-  std::deque<delayed> delayed_;
+  connection_fault fault_ GUARDED_BY(mutex_);
+  std::minstd_rand rng_ GUARDED_BY(mutex_);
+  std::deque<delayed> delayed_ GUARDED_BY(mutex_);
   net::steady_timer next_delayed_;  // transport thread only
 };
 
@@ -371,8 +371,8 @@ class listener {
 
   // Any thread.
   refusals refused() const {
-    const std::scoped_lock lock(mutex_, engine_.objection_mutex);
-    return {refusals_.count, refusals_.last, names_.duplicates(steady::now()), engine_.objection_to_self};
+    const lock_guard lock(mutex_);
+    return {refusals_.count, refusals_.last, names_.duplicates(steady::now()), engine_.objection()};
   }
 
  private:
@@ -388,7 +388,7 @@ class listener {
       if (!c.authenticates_as(h.node)) return c.refuse("the certificate is not that of node " + h.node);
       if (const auto objection = listener_.objection_to_name(h); !objection.empty()) return c.refuse(std::string(objection));
       e.compare_settings(h.node, h.settings);
-      if (!e.objection_to_self.empty()) return c.refuse(e.objection_to_self);
+      if (const auto objection = e.objection(); !objection.empty()) return c.refuse(objection);
       if (h.purpose == connection_purpose::messages) listener_.on_welcome_(h.node, from_);
       auto user = h.purpose == connection_purpose::messages ? std::make_shared<message_receiver>(e, h.node) : make_file_receiver(e, h.node);
       c.set_connection_handler(std::move(user),
@@ -407,7 +407,7 @@ class listener {
 
   std::string_view objection_to_name(const hello& h) {
     const auto holder = holder_of_(h.node);
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return names_.objection_to(h.node, h.incarnation, holder, steady::now());
   }
 
@@ -428,7 +428,7 @@ class listener {
   void record_denial(const std::string& from, const std::string& why) {
     std::uint64_t count = 0;
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       refusals_.last = from + ": " + why;
       count = ++refusals_.count;
     }
@@ -446,9 +446,9 @@ class listener {
   std::vector<std::weak_ptr<stranger>> strangers_;  // the longest here first
   steady::time_point logged_at_;
 
-  mutable std::mutex mutex_;
-  refusals refusals_;
-  name_guard names_;
+  mutable mutex mutex_;
+  refusals refusals_ GUARDED_BY(mutex_);
+  name_guard names_ GUARDED_BY(mutex_);
 };
 
 class tcp_transport final : public peer_transport {
@@ -478,14 +478,14 @@ class tcp_transport final : public peer_transport {
   refusals refused() const override { return listener_.refused(); }
 
   void set_peer(const std::string& node, const std::string& address) override {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     auto& p = peers_[node];
     if (!p) p = std::make_shared<peer>(engine_, node);
     p->set_address(address);
   }
 
   void remove_peer(const std::string& node) override {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (auto removed = peers_.extract(node)) net::post(engine_.io, [p = std::move(removed.mapped())] { p->stop(); });
   }
 
@@ -513,7 +513,7 @@ class tcp_transport final : public peer_transport {
 
   std::vector<peer_status> state() const override {
     std::vector<peer_status> all;
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     for (const auto& [node, p] : peers_) all.push_back(p->state());
     return all;
   }
@@ -534,7 +534,7 @@ class tcp_transport final : public peer_transport {
   }
 
   std::shared_ptr<peer> find(const std::string& node) const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     const auto found = peers_.find(node);
     return found == peers_.end() ? nullptr : found->second;
   }
@@ -551,8 +551,8 @@ class tcp_transport final : public peer_transport {
 
   engine engine_;
   listener listener_;
-  mutable std::mutex mutex_;
-  std::map<std::string, std::shared_ptr<peer>> peers_;  // by node
+  mutable mutex mutex_;
+  std::map<std::string, std::shared_ptr<peer>> peers_ GUARDED_BY(mutex_);  // by node
   std::thread thread_;
 };
 
@@ -574,11 +574,11 @@ class shared_transport::port final : public peer_transport {
  public:
   port(std::shared_ptr<shared_transport> all, shard_id shard, transport_events events)
       : all_(std::move(all)), shard_(shard), events_(std::move(events)) {
-    const std::lock_guard lock(all_->mutex_);
+    const lock_guard lock(all_->mutex_);
     all_->events_[shard_] = &events_;
   }
   ~port() override {
-    const std::lock_guard lock(all_->mutex_);
+    const lock_guard lock(all_->mutex_);
     all_->events_[shard_] = nullptr;
   }
 
@@ -588,12 +588,12 @@ class shared_transport::port final : public peer_transport {
     if (shard_ == 0) peer_connections().set_cluster(id);
   }
   void set_peer(const std::string& node, const std::string& address) override {
-    const std::lock_guard lock(all_->mutex_);  // until the peer is set: else another shard may still remove it
+    const lock_guard lock(all_->mutex_);  // until the peer is set: else another shard may still remove it
     all_->peers_[node].insert(shard_);
     peer_connections().set_peer(node, address);
   }
   void remove_peer(const std::string& node) override {
-    const std::lock_guard lock(all_->mutex_);
+    const lock_guard lock(all_->mutex_);
     const auto at = all_->peers_.find(node);
     if (at == all_->peers_.end() || at->second.erase(shard_) == 0 || !at->second.empty()) return;
     all_->peers_.erase(at);
@@ -630,7 +630,7 @@ class shared_transport::port final : public peer_transport {
 // Event handlers never block, so they run under the lock. That guarantees that a closed port gets no more events.
 template <class Tell>
 void shared_transport::tell(shard_id shard, Tell tell) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (shard < events_.size() && events_[shard] != nullptr) tell(*events_[shard]);
 }
 
@@ -639,8 +639,8 @@ shared_transport::shared_transport(const transport_factory& connect, shard_id sh
   events.message = [this](const std::string& node, std::uint32_t channel, std::string message) {
     tell(channel / channels, [&](const transport_events& e) { e.message(node, channel % channels, std::move(message)); });
   };
-  events.unreachable = [this](const std::string& node) {
-    for (shard_id shard = 0; shard < events_.size(); ++shard) tell(shard, [&](const transport_events& e) { e.unreachable(node); });
+  events.unreachable = [this, shards](const std::string& node) {
+    for (shard_id shard = 0; shard < shards; ++shard) tell(shard, [&](const transport_events& e) { e.unreachable(node); });
   };
   events.file = [this](const std::string& node, const std::filesystem::path& file) {
     tell(shard_in(file.filename()), [&](const transport_events& e) { e.file(node, file); });

@@ -15,13 +15,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
 
 #include <crema/placement.hpp>
 #include "cluster/settings.hpp"
+#include "core/base/process/mutex.hpp"
 
 namespace crema::cluster {
 
@@ -123,10 +123,10 @@ class shared_transport : public std::enable_shared_from_this<shared_transport> {
   template <class Tell>
   void tell(shard_id shard, Tell tell);
 
-  std::mutex mutex_;
-  std::vector<const transport_events*> events_;       // by shard; nullptr: its port is closed
-  std::map<std::string, std::set<shard_id>> peers_;   // the shards that want a connection to a node
-  std::unique_ptr<peer_transport> peer_connections_;  // last: it raises events until it is destroyed
+  mutex mutex_;
+  std::vector<const transport_events*> events_ GUARDED_BY(mutex_);      // by shard; nullptr: its port is closed
+  std::map<std::string, std::set<shard_id>> peers_ GUARDED_BY(mutex_);  // the shards that want a connection to a node
+  std::unique_ptr<peer_transport> peer_connections_;                    // last: it raises events until it is destroyed
 };
 
 /// What an interrupted send_file() of this shard leaves in the receiver's directory.

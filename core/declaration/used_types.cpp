@@ -15,7 +15,7 @@ std::vector<used_type>& registered_types() {
   return all;
 }
 
-// "shop" of "shop::changed<shop::price>".
+// "bank" of "bank::changed<bank::price>".
 std::string namespace_of(const std::type_info& type) {
   const auto name = cpp_name(type);
   std::size_t end = 0;

@@ -55,12 +55,12 @@ event_feed::event_feed(feed_settings settings, std::vector<system_source> system
 }
 
 void event_feed::mailbox::add(task work) {
-  if (const std::lock_guard lock(mutex); !stops) tasks.push_back(std::move(work));
+  if (const lock_guard lock(mutex); !stops) tasks.push_back(std::move(work));
   changed.notify_one();
 }
 
 void event_feed::mailbox::notify_of_events() {
-  if (const std::lock_guard lock(mutex); std::exchange(has_events, true)) return;
+  if (const lock_guard lock(mutex); std::exchange(has_events, true)) return;
   changed.notify_one();
 }
 
@@ -72,17 +72,17 @@ void event_feed::post(task work) {
 std::function<void(event_feed::task)> event_feed::poster() const { return std::bind_front(&mailbox::add, mailbox_); }
 
 std::string event_feed::listener_address() const {
-  const std::lock_guard lock(mailbox_->mutex);
+  const lock_guard lock(mailbox_->mutex);
   return mailbox_->listener_address;
 }
 
 void event_feed::set_listener_address(std::string address) {
-  const std::lock_guard lock(mailbox_->mutex);
+  const lock_guard lock(mailbox_->mutex);
   mailbox_->listener_address = std::move(address);
 }
 
 void event_feed::end_waits() {
-  const std::lock_guard lock(mailbox_->mutex);
+  const lock_guard lock(mailbox_->mutex);
   mailbox_->ends_waits = true;  // seen with the next tick
 }
 
@@ -90,7 +90,7 @@ void event_feed::stop() {
   std::call_once(started_, [] {});
   std::vector<task> dropped;
   {
-    const std::lock_guard lock(mailbox_->mutex);
+    const lock_guard lock(mailbox_->mutex);
     mailbox_->stops = true;
     dropped.swap(mailbox_->tasks);
   }
@@ -136,7 +136,7 @@ std::optional<event_feed::turn> event_feed::next_turn() {
   auto until_ms = tick_at_ms_;
   for (const auto& w : waiters_) until_ms = std::min(until_ms, w.until_ms);
   auto& m = *mailbox_;
-  for (std::unique_lock lock(m.mutex); !m.stops;) {
+  for (unique_lock lock(m.mutex); !m.stops;) {
     const auto now = now_ms(), due_ms = m.has_events ? std::min(until_ms, count_at_ms_) : until_ms;
     if (now >= due_ms || !m.tasks.empty())
       return turn{std::exchange(m.tasks, {}), now >= count_at_ms_ && std::exchange(m.has_events, false), m.ends_waits};

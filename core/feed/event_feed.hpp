@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/feed/group.hpp"
@@ -114,12 +115,12 @@ class event_feed {
 
  private:
   struct mailbox {
-    std::mutex mutex;
+    crema::mutex mutex;
     std::condition_variable changed;
-    std::vector<task> tasks;
-    bool has_events = true;  // that are not counted
-    bool ends_waits = false, stops = false;
-    std::string listener_address;
+    std::vector<task> tasks GUARDED_BY(mutex);
+    bool has_events GUARDED_BY(mutex) = true;  // that are not counted
+    bool ends_waits GUARDED_BY(mutex) = false, stops GUARDED_BY(mutex) = false;
+    std::string listener_address GUARDED_BY(mutex);
 
     void add(task work);
     void notify_of_events();

@@ -4,16 +4,17 @@
 #include <fstream>
 #include <iterator>
 #include <map>
-#include <mutex>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema {
 
 namespace {
 
 struct zones_in_use {
-  std::mutex mutex;
-  std::map<std::string, std::size_t, std::less<>> digests;  // of their files when they were loaded
-  time_zone_rules rules;
+  crema::mutex mutex;
+  std::map<std::string, std::size_t, std::less<>> digests GUARDED_BY(mutex);  // of their files when they were loaded
+  time_zone_rules rules GUARDED_BY(mutex);
 };
 
 zones_in_use& in_use() {
@@ -45,13 +46,13 @@ void note_time_zone_in_use(std::string_view name) {
   if (name == "UTC" || name == last) return;
   last = name;
   auto& all = in_use();
-  const std::lock_guard lock(all.mutex);
+  const lock_guard lock(all.mutex);
   if (!all.digests.contains(name)) all.digests.emplace(name, digest_of(name));
 }
 
 time_zone_rules check_time_zone_rules() {
   auto& all = in_use();
-  std::unique_lock lock(all.mutex);
+  unique_lock lock(all.mutex);
   const auto digests = all.digests;
   time_zone_rules now{all.rules.version, {}};
   lock.unlock();
@@ -64,7 +65,7 @@ time_zone_rules check_time_zone_rules() {
 }
 
 time_zone_rules last_time_zone_rules() {
-  const std::lock_guard lock(in_use().mutex);
+  const lock_guard lock(in_use().mutex);
   return in_use().rules;
 }
 

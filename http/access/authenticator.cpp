@@ -195,12 +195,12 @@ std::optional<problem> refuse_foreign_request(const request& r, const server_set
 
 void management_guard::set_token(std::string token) {
   auto next = std::make_shared<const std::string>(std::move(token));
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   token_.swap(next);
 }
 
 std::shared_ptr<const std::string> management_guard::token() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return token_;
 }
 

@@ -5,13 +5,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
 
+#include "core/base/process/mutex.hpp"
 #include "http/access/issuer.hpp"
 #include "http/identity/machines.hpp"
 #include "http/identity/principal.hpp"
@@ -97,8 +97,8 @@ class management_guard {
  private:
   std::shared_ptr<const std::string> token() const;
 
-  mutable std::mutex mutex_;
-  std::shared_ptr<const std::string> token_;
+  mutable mutex mutex_;
+  std::shared_ptr<const std::string> token_ GUARDED_BY(mutex_);
 };
 
 using principal_ptr = std::shared_ptr<const identity::principal>;  ///< null: authentication is off

@@ -30,7 +30,7 @@ bool budget_report::show(entry& e, std::string_view address, std::int64_t now_ms
 }
 
 void budget_report::note(budget exceeded, std::string_view address, std::int64_t now_ms, std::string_view client) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& e = entries_[static_cast<std::size_t>(exceeded)];
   e.count.add();
   if (show(e, address, now_ms, client))
@@ -41,14 +41,14 @@ void budget_report::note(budget exceeded, std::string_view address, std::int64_t
 }
 
 void budget_report::note_untrusted_proxy(std::string_view address, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (show(entries_.back(), address, now_ms))
     telemetry::log(telemetry::level::warn, "all clients of a proxy count as one; if it is yours, add it to http.trustedProxies",
                    {{"address", std::string(address)}});
 }
 
 void budget_report::add_health(health_report& to, std::int64_t now_ms) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (now_ms >= entries_[i].shown_until_ms) continue;
     to.details["budgets"]["details"][names[i]] = entries_[i].address;

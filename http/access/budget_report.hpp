@@ -2,11 +2,11 @@
 
 #include <array>
 #include <cstdint>
-#include <mutex>
 #include <set>
 #include <string>
 #include <string_view>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "http/access/fair_shares.hpp"
 
@@ -42,8 +42,8 @@ class budget_report {
 
   static bool show(entry& e, std::string_view address, std::int64_t now_ms, std::string_view client = {});
 
-  mutable std::mutex mutex_;
-  std::array<entry, budget_count + 1> entries_;  // the last is of proxies
+  mutable mutex mutex_;
+  std::array<entry, budget_count + 1> entries_ GUARDED_BY(mutex_);  // the last is of proxies
 };
 
 }  // namespace crema::http

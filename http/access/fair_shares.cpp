@@ -65,7 +65,7 @@ void fair_shares::pass_time(std::int64_t now_ms) {
 
 // Returns whether the account has nothing left to remember.
 bool fair_shares::decay(account& a, double processor_factor, double minute_factor) {
-  std::erase_if(a.children, [&](account* child) { return decay(*child, processor_factor, minute_factor); });
+  std::erase_if(a.children, [&](account* child) REQUIRES(mutex_) { return decay(*child, processor_factor, minute_factor); });
   for (const auto b : {budget::processor_ms, budget::failures}) a.uses[index_of(b)] *= processor_factor;
   for (const auto b : {budget::writes, budget::audit_lines}) a.uses[index_of(b)] *= minute_factor;
   if (a.on_site_until_ms <= now_ms_) a.on_site_until_ms = 0;
@@ -83,7 +83,7 @@ const fair_shares::account& fair_shares::heaviest(budget b) const {
 }
 
 void fair_shares::hold(holder& h, const client_id& client, std::size_t bytes, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& own = account_of(client, now_ms);
   unlink(h);
   h.position_ = own.holders.insert(own.holders.end(), &h);
@@ -112,7 +112,7 @@ void fair_shares::unlink(holder& h) {
 
 void fair_shares::remove(holder& h, std::int64_t now_ms) {
   std::function<void(refusal)> dropped;  // it may own the holder
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   pass_time(now_ms);
   unlink(h);
   if (h.waiter_ != nullptr) dropped = take_out(*h.waiter_);
@@ -121,13 +121,13 @@ void fair_shares::remove(holder& h, std::int64_t now_ms) {
 }
 
 bool fair_shares::contains(const holder& h) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return h.account_ != nullptr;
 }
 
 std::optional<budget> fair_shares::lacks_room(const client_id& client, std::size_t bytes) const {
-  const std::lock_guard lock(mutex_);
-  const auto is_scarce = [&](budget b, std::size_t more, std::size_t most) {
+  const lock_guard lock(mutex_);
+  const auto is_scarce = [&](budget b, std::size_t more, std::size_t most) REQUIRES(mutex_) {
     return all_.use(b) + static_cast<double>(more) > static_cast<double>(most) && &heaviest(b) == find(client);
   };
   if (is_scarce(budget::connections, 1, limits_.connections)) return budget::connections;
@@ -143,7 +143,7 @@ double fair_shares::heaviness(const account& client) {
 }
 
 bool fair_shares::is_heavy(const client_id& client) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto* const own = find(client);
   return own == nullptr ? accounts_.size() >= accounts_max : heaviness(*own) > 1;
 }
@@ -151,7 +151,7 @@ bool fair_shares::is_heavy(const client_id& client) const {
 bool fair_shares::is_paced(const account& client) const { return now_ms_ < staff_until_ms_ && heaviness(client) > 1; }
 
 void fair_shares::charge(const client_id& client, double ms, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& own = account_of(client, now_ms);
   own.add(budget::processor_ms, ms);
   constexpr double debt_ms_max = 250;  // work that takes no turn, such as a slow upload, must not shut out the others for long
@@ -177,7 +177,7 @@ void fair_shares::free_seats(holder& h) {
 }
 
 bool fair_shares::try_enter(holder& h, const client_id& client, const turn& t, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto& own = account_of(client, now_ms);
   if (!has_seats(t) || (is_paced(own) && (heavy_debt_ms_ > heavy_burst_ms || all_.waiting[index_of(t.in)] > 0))) return false;
   take_seats(h, own, t);
@@ -186,7 +186,7 @@ bool fair_shares::try_enter(holder& h, const client_id& client, const turn& t, s
 
 void fair_shares::enter(holder& h, const client_id& client, const turn& t, std::int64_t now_ms, std::function<void(refusal)> then) {
   std::function<void(refusal)> replaced;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto& own = account_of(client, now_ms);
   if (h.waiter_ != nullptr) replaced = take_out(*h.waiter_);
   auto& line = own.waiters[index_of(t.in)];
@@ -208,21 +208,21 @@ std::function<void(fair_shares::refusal)> fair_shares::take_out(waiter& w) {
 }
 
 void fair_shares::leave_requests(holder& h, std::int64_t now_ms) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   pass_time(now_ms);
   free_seats(h);
   serve(lock);
 }
 
 void fair_shares::leave_queries(std::int64_t now_ms, queue in) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   pass_time(now_ms);
   --query_seats_[index_of(in)];
   serve(lock);
 }
 
 // Gives the free seats to those who wait, and unlocks. Queries come first: their requests have waited once already.
-void fair_shares::serve(std::unique_lock<std::mutex>& lock, decided_turns decided) {
+void fair_shares::serve(unique_lock& lock, decided_turns decided) {
   for (const auto in : {index_of(queue::queries), index_of(queue::remote_queries), index_of(queue::requests)})
     while (all_.waiting[in] > 0 && has_seats({static_cast<queue>(in)})) {
       auto* next = &all_;
@@ -235,7 +235,7 @@ void fair_shares::serve(std::unique_lock<std::mutex>& lock, decided_turns decide
       decided.emplace_back(take_out(first), std::nullopt);
     }
   const bool begins_ticks = all_.waiting != decltype(all_.waiting){} && !std::exchange(ticks_, true);
-  lock.unlock();
+  lock.unlock(mutex_);
   if (begins_ticks) begin_ticks_();
   for (const auto& [then, refused] : decided) then(refused);
 }
@@ -253,7 +253,7 @@ void fair_shares::refuse_overdue(account& below, decided_turns& into) {
 }
 
 bool fair_shares::tick(std::int64_t now_ms) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   pass_time(now_ms);
   decided_turns refused;
   if (std::exchange(swept_in_, now_ms / seat_ms) != now_ms / seat_ms) refuse_overdue(all_, refused);
@@ -264,7 +264,7 @@ bool fair_shares::tick(std::int64_t now_ms) {
 
 // A group is within its share if there would be room had none of its siblings used more than it.
 fair_shares::refusal fair_shares::spend(const client_id& client, budget b, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& own = account_of(client, now_ms);
   std::vector<const account*> path;
   for (const auto* a = &own; a != nullptr; a = a->parent) path.insert(path.begin(), a);
@@ -280,7 +280,10 @@ fair_shares::refusal fair_shares::spend(const client_id& client, budget b, std::
         shares += sibling->shares();
       }
     room = std::max(room - others, room * group->shares() / shares);
-    if (wanted <= room) return own.add(b, 1), std::nullopt;
+    if (wanted <= room) {
+      own.add(b, 1);
+      return std::nullopt;
+    }
     if (room > 1) refused = ms_to_fade(group->use(b) / (room - 1), minute_ms);
   }
   return refused;
@@ -291,7 +294,7 @@ void fair_shares::note_answer(process::sender_id sender, const command_response&
   const auto is = [&](rejection_kind kind) { return answer.refused && answer.refused->kind == kind; };
   const bool has_failed = is(rejection_kind::failed) || is(rejection_kind::internal) || is(rejection_kind::timed_out);
   if (!sender.has_budget() || (answer.refused && !has_failed)) return;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (!has_failed && !accounts_.contains(sender.bits)) return;
   auto& own = account_of(failure_account(sender), now_ms);
   const auto before = own.use(budget::failures);
@@ -299,7 +302,7 @@ void fair_shares::note_answer(process::sender_id sender, const command_response&
 }
 
 fair_shares::refusal fair_shares::check_failures(process::sender_id sender, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   pass_time(now_ms);
   const auto* const own = find(failure_account(sender));
   const auto excess = own != nullptr ? own->use(budget::failures) / failures_max : 0;
@@ -307,14 +310,14 @@ fair_shares::refusal fair_shares::check_failures(process::sender_id sender, std:
 }
 
 void fair_shares::note_staff(const std::optional<client_id>& address, std::int64_t now_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (address)
     for (auto* a = &account_of(*address, now_ms); a->parent != &all_; a = a->parent) a->on_site_until_ms = now_ms + on_site_ms;
   staff_until_ms_ = now_ms + staff_present_ms;
 }
 
 bool fair_shares::is_on_site(const client_id& address) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto* const own = find(address);
   return own != nullptr && own->on_site_until_ms != 0;
 }

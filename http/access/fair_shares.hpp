@@ -14,12 +14,12 @@
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <mutex>
 #include <optional>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/ports/command_port.hpp"
 #include "http/message/client_id.hpp"
 
@@ -136,33 +136,34 @@ class fair_shares {
   };
   using decided_turns = std::vector<std::pair<std::function<void(refusal)>, refusal>>;
 
-  account& account_of(const client_id& client, std::int64_t now_ms);
-  const account* find(const client_id& client) const;
-  void pass_time(std::int64_t now_ms);
-  bool decay(account& a, double processor_factor, double minute_factor);
-  const account& heaviest(budget b) const;
-  void unlink(holder& h);
+  account& account_of(const client_id& client, std::int64_t now_ms) REQUIRES(mutex_);
+  const account* find(const client_id& client) const REQUIRES(mutex_);
+  void pass_time(std::int64_t now_ms) REQUIRES(mutex_);
+  bool decay(account& a, double processor_factor, double minute_factor) REQUIRES(mutex_);
+  const account& heaviest(budget b) const REQUIRES(mutex_);
+  void unlink(holder& h) REQUIRES(mutex_);
 
   static double heaviness(const account& client);
-  bool is_paced(const account& client) const;
-  bool has_seats(const turn& t) const;
-  void take_seats(holder& h, const account& client, const turn& t);
-  void free_seats(holder& h);
-  std::function<void(refusal)> take_out(waiter& w);
-  void refuse_overdue(account& below, decided_turns& into);
-  void serve(std::unique_lock<std::mutex>& lock, decided_turns decided = {});
+  bool is_paced(const account& client) const REQUIRES(mutex_);
+  bool has_seats(const turn& t) const REQUIRES(mutex_);
+  void take_seats(holder& h, const account& client, const turn& t) REQUIRES(mutex_);
+  void free_seats(holder& h) REQUIRES(mutex_);
+  std::function<void(refusal)> take_out(waiter& w) REQUIRES(mutex_);
+  void refuse_overdue(account& below, decided_turns& into) REQUIRES(mutex_);
+  void serve(unique_lock& lock, decided_turns decided = {}) RELEASE(mutex_);
 
   const limits limits_;
   const std::function<void()> begin_ticks_;
-  mutable std::mutex mutex_;
-  account all_;
-  std::unordered_map<std::uint64_t, account> accounts_;
-  std::uint64_t uses_ = 0;
-  std::int64_t now_ms_ = 0, decayed_at_ms_ = 0, staff_until_ms_ = 0, swept_in_ = 0;
-  double heavy_debt_ms_ = 0;
-  std::array<std::size_t, 2> request_seats_{};           // taken in this period of seat_ms, and in the one before
-  std::array<std::size_t, seats.size()> query_seats_{};  // by queue
-  bool ticks_ = false;
+  mutable mutex mutex_;
+  account all_ GUARDED_BY(mutex_);
+  std::unordered_map<std::uint64_t, account> accounts_ GUARDED_BY(mutex_);
+  std::uint64_t uses_ GUARDED_BY(mutex_) = 0;
+  std::int64_t now_ms_ GUARDED_BY(mutex_) = 0, decayed_at_ms_ GUARDED_BY(mutex_) = 0,
+                       staff_until_ms_ GUARDED_BY(mutex_) = 0, swept_in_ GUARDED_BY(mutex_) = 0;
+  double heavy_debt_ms_ GUARDED_BY(mutex_) = 0;
+  std::array<std::size_t, 2> request_seats_ GUARDED_BY(mutex_){};           // taken in this period of seat_ms, and in the one before
+  std::array<std::size_t, seats.size()> query_seats_ GUARDED_BY(mutex_){};  // by queue
+  bool ticks_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace crema::http

@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/ports/system_facade.hpp"
 #include "http/access/authenticator.hpp"
 #include "http/access/budget_report.hpp"
@@ -81,9 +82,9 @@ class io_loop {
   net::io_context ioc_{1};
   net::executor_work_guard<executor> keeps_running_{ioc_.get_executor()};
   std::thread thread_;
-  std::mutex mutex_;  // the next two
-  std::vector<std::function<void()>> inbox_;
-  bool is_woken_ = false;  // run_inbox() will be called
+  mutex mutex_;
+  std::vector<std::function<void()>> inbox_ GUARDED_BY(mutex_);
+  bool is_woken_ GUARDED_BY(mutex_) = false;  // run_inbox() will be called
 };
 
 class engine : public std::enable_shared_from_this<engine> {
@@ -149,8 +150,8 @@ class engine : public std::enable_shared_from_this<engine> {
   std::optional<listener> acceptor_;
   std::optional<timer> accept_pause_, drain_timer_, revocations_timer_;
   std::atomic<bool> draining_ = false;
-  bool stopped_ = false;   // set by stop()
-  bool stopping_ = false;  // on the first loop
+  bool stopped_ GUARDED_BY(mutex_) = false;  // set by stop()
+  bool stopping_ = false;                    // on the first loop
   std::atomic<std::uint64_t> seed_;
   std::atomic<std::size_t> refusing_{0};
 
@@ -161,12 +162,12 @@ class engine : public std::enable_shared_from_this<engine> {
   std::once_flag began_to_wait_;
   std::optional<query_pool> waiting_;  // for queries that wait for other nodes; created on first use
 
-  mutable std::mutex tls_mutex_;
-  std::shared_ptr<net::ssl::context> tls_;
+  mutable mutex tls_mutex_;
+  std::shared_ptr<net::ssl::context> tls_ GUARDED_BY(tls_mutex_);
 
-  std::mutex mutex_;  // sessions_, drained_, stopped_
-  std::unordered_map<session*, std::weak_ptr<session>> sessions_;
-  std::function<void()> drained_;
+  mutex mutex_;
+  std::unordered_map<session*, std::weak_ptr<session>> sessions_ GUARDED_BY(mutex_);
+  std::function<void()> drained_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::http

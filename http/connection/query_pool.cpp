@@ -25,13 +25,13 @@ query_pool::query_pool(std::size_t threads, std::chrono::milliseconds wait_max)
 }
 
 void query_pool::post(std::function<void()> work) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   enqueue(continued_, std::move(work));
 }
 
 bool query_pool::try_post(std::function<void(bool)> query) {
   const auto now_us = steady_now_us();
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const bool must_wait = unfinished_ >= thread_count_;
   if (must_wait && unfinished_ - thread_count_ >= admission_.room_for_new_work(now_us, wait_max_.count(), thread_count_)) {
     admission_.on_refused(now_us, unfinished_ - thread_count_);
@@ -48,7 +48,7 @@ void query_pool::enqueue(std::deque<task>& queue, task work) {
 }
 
 void query_pool::run_next() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto& queue = continued_.empty() || (continued_last_ && !new_.empty()) ? new_ : continued_;
   continued_last_ = &queue == &continued_;
   auto work = std::move(queue.front());

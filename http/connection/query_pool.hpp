@@ -8,8 +8,8 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
-#include <mutex>
 
+#include "core/base/process/mutex.hpp"
 #include "core/messages/admission_control.hpp"
 
 namespace crema::http {
@@ -28,17 +28,17 @@ class query_pool {
 
  private:
   using task = std::function<void()>;
-  void enqueue(std::deque<task>& queue, task work);
+  void enqueue(std::deque<task>& queue, task work) REQUIRES(mutex_);
   void run_next();
 
   const std::size_t thread_count_;
   const std::chrono::microseconds wait_max_;
-  std::mutex mutex_;  // all but the threads
-  admission_control admission_;
-  std::deque<task> continued_, new_;
-  bool continued_last_ = false;
-  std::size_t unfinished_ = 0;        // queued or running
-  boost::asio::thread_pool threads_;  // last: its threads end first
+  mutex mutex_;
+  admission_control admission_ GUARDED_BY(mutex_);
+  std::deque<task> continued_ GUARDED_BY(mutex_), new_ GUARDED_BY(mutex_);
+  bool continued_last_ GUARDED_BY(mutex_) = false;
+  std::size_t unfinished_ GUARDED_BY(mutex_) = 0;  // queued or running
+  boost::asio::thread_pool threads_;               // last: its threads end first
 };
 
 }  // namespace crema::http

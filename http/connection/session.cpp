@@ -193,7 +193,10 @@ bool session::parse_step() {
     std::size_t blank = 0;
     while (blank < buffer_.size() && (text[blank] == '\r' || text[blank] == '\n')) ++blank;
     buffer_.consume(blank);
-    if (buffer_.size() == 0) return next_request(), false;
+    if (buffer_.size() == 0) {
+      next_request();
+      return false;
+    }
     parser_.emplace(request_, limits);
     message_bytes_ = 0;
   }
@@ -201,18 +204,32 @@ bool session::parse_step() {
   if (in_body) parser_->eager(true);
   error_code ec;
   const auto used = parser_->put(buffer_.data(), ec);
-  if (ec && ec != beast::http::error::need_more) return on_parse_error(ec), false;
+  if (ec && ec != beast::http::error::need_more) {
+    on_parse_error(ec);
+    return false;
+  }
   buffer_.consume(used);
   if (!in_body) {
     message_bytes_ += used;
     if (parser_->is_header_done() && !header_complete()) return false;
-    if (!parser_->is_header_done() && message_bytes_ + buffer_.size() > limits.header_bytes_max)
-      return on_parse_error(beast::http::error::header_limit), false;
+    if (!parser_->is_header_done() && message_bytes_ + buffer_.size() > limits.header_bytes_max) {
+      on_parse_error(beast::http::error::header_limit);
+      return false;
+    }
   }
-  if (parser_->is_done()) return handle(), false;
+  if (parser_->is_done()) {
+    handle();
+    return false;
+  }
   if (!ec && used > 0 && buffer_.size() > 0) return true;
-  if (buffer_.size() >= buffer_.max_size()) return on_parse_error(beast::http::error::bad_chunk_extension), false;
-  if (input_ended_) return on_end_of_input(), false;
+  if (buffer_.size() >= buffer_.max_size()) {
+    on_parse_error(beast::http::error::bad_chunk_extension);
+    return false;
+  }
+  if (input_ended_) {
+    on_end_of_input();
+    return false;
+  }
   if (phase_ != phase::reading) {
     phase_ = phase::reading;  // one deadline for the whole request, however slowly its bytes come
     set_deadline_ms(limits.request_read_timeout_ms);
@@ -224,15 +241,23 @@ bool session::parse_step() {
 
 bool session::header_complete() {
   const auto& limits = engine_->settings;
-  if (message_bytes_ > limits.header_bytes_max) return on_parse_error(beast::http::error::header_limit), false;
-  if (auto p = check_header(request_, parser_->chunked())) return protocol_error(std::move(*p)), false;
+  if (message_bytes_ > limits.header_bytes_max) {
+    on_parse_error(beast::http::error::header_limit);
+    return false;
+  }
+  if (auto p = check_header(request_, parser_->chunked())) {
+    protocol_error(std::move(*p));
+    return false;
+  }
   if (request_.trusted_peer && !parser_->is_done() && parser_->content_length().value_or(SIZE_MAX) > buffer_.size()) {
     read_forwarded(request_, engine_->trusted);  // the proxy may pass on a slow upload as it arrives
     set_payer(payer_without_credentials());
   }
   if (request_.expect.empty()) return true;
-  if (!equal_ignoring_case(request_.expect, "100-continue"))
-    return protocol_error({problem_code::expectation_failed, "Expect: only 100-continue is supported."}), false;
+  if (!equal_ignoring_case(request_.expect, "100-continue")) {
+    protocol_error({problem_code::expectation_failed, "Expect: only 100-continue is supported."});
+    return false;
+  }
   if (request_.version < 11 || parser_->is_done() || buffer_.size() > 0) return true;
   write_continue();
   return false;

@@ -60,13 +60,13 @@ void transport::limit_unsent_bytes() {
 }
 
 bool transport::remote_end::has_gone() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   pollfd asked{descriptor_, POLLRDHUP, 0};
   return descriptor_ < 0 || ::poll(&asked, 1, 0) > 0;
 }
 
 void transport::remote_end::forget() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   descriptor_ = -1;
 }
 

@@ -10,12 +10,12 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "core/base/process/assertion.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/tls/certificates.hpp"
 #include "core/ports/caller.hpp"
 #include "http/connection/engine.hpp"
@@ -107,8 +107,8 @@ class transport {
     void forget();
 
    private:
-    mutable std::mutex mutex_;
-    int descriptor_;
+    mutable mutex mutex_;
+    int descriptor_ GUARDED_BY(mutex_);
   };
 
   tcp_socket socket_;

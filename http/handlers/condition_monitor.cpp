@@ -67,7 +67,7 @@ void condition_monitor::add_to(totals& all, const telemetry::reading& r) const {
 void condition_monitor::sample(const std::vector<telemetry::reading>& readings) {
   totals now;
   for (const auto& r : readings) add_to(now, r);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   samples_.push_back(std::move(now));
   if (samples_.size() > steps_of_window + 1) samples_.pop_front();
   ++samples_without_cause_;
@@ -156,7 +156,7 @@ void condition_monitor::publish(const std::vector<condition>& all) {
 }
 
 std::vector<condition> condition_monitor::complete(std::vector<condition> found, timestamp now) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto explains_failures = [](const condition& c) {
     return std::ranges::count(causes_of_failing_requests, condition_key{c.type}) > 0;
   };

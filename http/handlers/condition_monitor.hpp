@@ -6,10 +6,10 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/queries/condition.hpp"
 
@@ -33,22 +33,22 @@ class condition_monitor {
   using totals = std::map<std::pair<std::string, std::string>, double>;  // by metric and subject
 
   void add_to(totals& all, const telemetry::reading& r) const;
-  double increase(const totals::key_type& series, std::size_t steps) const;
-  bool is_growing(const totals::key_type& series) const;
-  std::vector<condition> from_metrics() const;
-  void add_requests_failing(std::vector<condition>& to) const;
-  void publish(const std::vector<condition>& all);
+  double increase(const totals::key_type& series, std::size_t steps) const REQUIRES(mutex_);
+  bool is_growing(const totals::key_type& series) const REQUIRES(mutex_);
+  std::vector<condition> from_metrics() const REQUIRES(mutex_);
+  void add_requests_failing(std::vector<condition>& to) const REQUIRES(mutex_);
+  void publish(const std::vector<condition>& all) REQUIRES(mutex_);
 
   const system_declaration& system_;
   const std::string prefix_, node_;
   telemetry::metrics* const metrics_;
 
-  std::mutex mutex_;
-  std::deque<totals> samples_;  // the newest last
+  mutex mutex_;
+  std::deque<totals> samples_ GUARDED_BY(mutex_);  // the newest last
   /// Since requests last had a known cause to fail. The two samples around its end still have its failures.
-  std::size_t samples_without_cause_ = 2;
-  std::map<condition_key, timestamp> since_;
-  std::vector<std::shared_ptr<const telemetry::gauge>> series_;
+  std::size_t samples_without_cause_ GUARDED_BY(mutex_) = 2;
+  std::map<condition_key, timestamp> since_ GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<const telemetry::gauge>> series_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::http

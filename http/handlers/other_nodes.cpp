@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <memory>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/json.hpp"
@@ -192,23 +192,24 @@ operation_plan ask_leader(system_facade& facade, const request& r, std::string b
 void ask_all_leaders(const site& s, const node_request& asked, const std::function<void(const shard_answers&)>& done) {
   auto& facade = s.facade;
   struct gathering {
-    std::mutex mutex;
-    shard_answers answers;
-    std::size_t open;
+    explicit gathering(std::size_t shards) : answers(shards, node_response()), open(shards) {}
+    crema::mutex mutex;
+    shard_answers answers GUARDED_BY(mutex);
+    std::size_t open GUARDED_BY(mutex);
   };
-  const auto all = std::make_shared<gathering>();
-  all->answers.assign(all->open = count_shards(facade), node_response());
+  const auto all = std::make_shared<gathering>(count_shards(facade));
   for (std::size_t shard = 0; shard < count_shards(facade); ++shard) {
     auto of_shard = asked;
     of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
     auto* const others = facade.shard(shard).others();
     const auto take = [all, shard, done, others](result<node_response> a) {
       if (!a) others->mark_unavailable();
-      std::unique_lock lock(all->mutex);
+      unique_lock lock(all->mutex);
       all->answers[shard] = std::move(a);
       if (--all->open > 0) return;
+      const auto answers = std::move(all->answers);
       lock.unlock();
-      done(all->answers);
+      done(answers);
     };
     if (others == nullptr)
       s.run_slowly([&s, of_shard, take] { handle_node(s, of_shard, take); });

@@ -22,11 +22,11 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     result_handler done;
 
     ~entry() override {
-      const std::lock_guard lock(owner->mutex_);
+      const lock_guard lock(owner->mutex_);
       if (place) owner->waiters_.erase(*place);
     }
     stored_row latest() const override {
-      const std::lock_guard lock(owner->mutex_);
+      const lock_guard lock(owner->mutex_);
       return row;
     }
   };
@@ -41,7 +41,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     added->was_read = is_readable;
     added->done = std::move(done);
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       added->place = waiters_.emplace(of, added.get());
     }
     read_row(of);
@@ -51,7 +51,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
   // At most one pass runs or is queued.
   void wake() {
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       if (waiters_.empty()) return;
       has_updates_ = true;
       if (std::exchange(is_running_, true)) return;
@@ -72,7 +72,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
       for (const auto& changed : take_changed()) read_row(changed);
     } catch (const std::exception& e) { note_failure(e.what()); }
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       if (is_running_ = has_updates_; !is_running_) return;
     }
     schedule();
@@ -80,7 +80,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
 
   // Those of the waiters' aggregates that may have changed since the last pass.
   std::vector<aggregate> take_changed() {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     has_updates_ = false;
     const auto from = next_offset_;
     const bool has_failed = std::exchange(has_failed_, false);
@@ -121,7 +121,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
   // The next commit has all rows read. Until then the waiters keep what they know.
   void note_failure(const std::string& why) {
     telemetry::log(telemetry::level::debug, "a row that a request waits for could not be read", {{"reason", why}});
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     has_failed_ = true;
   }
 
@@ -130,7 +130,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
     const bool is_pending = row && satisfies(*row, context, "pending", context.is_pending);
     std::vector<result_handler> to_tell;
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       for (auto [at, end] = waiters_.equal_range(of); at != end;) {
         auto& w = *(at++)->second;
         if (row ? row->version < w.row.version : !w.was_read) continue;  // this replica is behind
@@ -146,17 +146,17 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
 
   shard_facade& shard_;
   const executor run_;
-  std::mutex mutex_;  // guards all below
-  std::multimap<aggregate, entry*> waiters_;
-  std::uint64_t next_offset_ = 0;  // every waiter has seen what is before it
-  bool is_running_ = false, has_updates_ = false, has_failed_ = false;
+  mutex mutex_;
+  std::multimap<aggregate, entry*> waiters_ GUARDED_BY(mutex_);
+  std::uint64_t next_offset_ GUARDED_BY(mutex_) = 0;  // every waiter has seen what is before it
+  bool is_running_ GUARDED_BY(mutex_) = false, has_updates_ GUARDED_BY(mutex_) = false, has_failed_ GUARDED_BY(mutex_) = false;
 };
 
 std::unique_ptr<pending_rows::waiter> pending_rows::wait(system_facade& facade, const context_declaration& context, stored_row known,
                                                          bool is_readable, const executor& run, result_handler done) {
   const shard_follower::aggregate of{context.index, known.id};
   auto& shard = facade.owning_shard(of.first, of.second);
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   auto& followed = shards_[&shard];
   if (!followed.follower) followed.follower = std::make_shared<shard_follower>(shard, run);
   const auto follower = followed.follower;
@@ -166,7 +166,7 @@ std::unique_ptr<pending_rows::waiter> pending_rows::wait(system_facade& facade, 
 }
 
 void pending_rows::stop() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   is_stopped_ = true;
   for (auto& [shard, followed] : shards_) followed.wakes.reset();
 }

@@ -8,9 +8,9 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 
+#include "core/base/process/mutex.hpp"
 #include "core/ports/system_facade.hpp"
 
 namespace crema::http {
@@ -44,9 +44,9 @@ class pending_rows {
     std::unique_ptr<subscription> wakes;
   };
 
-  std::mutex mutex_;
-  std::map<const shard_facade*, followed_shard> shards_;
-  bool is_stopped_ = false;
+  mutex mutex_;
+  std::map<const shard_facade*, followed_shard> shards_ GUARDED_BY(mutex_);
+  bool is_stopped_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace crema::http

@@ -42,7 +42,7 @@ audit_log::audit_log(const std::filesystem::path& file, std::function<bool(const
 audit_log::~audit_log() { ::close(file_); }
 
 bool audit_log::note(const audit_entry& e) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (is_refusal(e.status) && !has_room_(e)) {
     ++omitted_;
     return true;

@@ -7,9 +7,10 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <string_view>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::identity {
 
@@ -34,11 +35,11 @@ class audit_log {
 
  private:
   const std::function<bool(const audit_entry&)> has_room_;
-  std::mutex mutex_;
-  int file_ = -1;
-  std::string previous_;  // digest of the last line
-  std::int64_t end_ = 0;
-  std::uint64_t omitted_ = 0;
+  mutex mutex_;
+  int file_ GUARDED_BY(mutex_) = -1;
+  std::string previous_ GUARDED_BY(mutex_);  // digest of the last line
+  std::int64_t end_ GUARDED_BY(mutex_) = 0;
+  std::uint64_t omitted_ GUARDED_BY(mutex_) = 0;
 };
 
 struct audit_report {

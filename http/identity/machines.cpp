@@ -91,7 +91,7 @@ machine_list::machine_list(std::filesystem::path file) : file_(std::move(file)),
 
 void machine_list::reload() {
   auto fresh = read();
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   known_ = std::move(fresh);
 }
 
@@ -104,7 +104,7 @@ machine_list::machines machine_list::read() const {
 verdict machine_list::verify_credential(const std::string& known_by, std::int64_t now_s, const char* unknown) const {
   std::shared_ptr<const principal> requester;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (const auto found = known_.find(known_by); found != known_.end()) requester = found->second;
   }
   if (!requester) return {nullptr, unknown};

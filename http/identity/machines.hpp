@@ -8,13 +8,13 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "http/identity/principal.hpp"
 
 namespace crema::identity {
@@ -50,8 +50,8 @@ class machine_list {
   verdict verify_credential(const std::string& known_by, std::int64_t now_s, const char* unknown) const;
 
   const std::filesystem::path file_;
-  mutable std::mutex mutex_;
-  machines known_;
+  mutable mutex mutex_;
+  machines known_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::identity

@@ -141,7 +141,7 @@ token_verifier::~token_verifier() = default;
 
 void token_verifier::reload() {
   auto fresh = read_keys();
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   keys_ = std::move(fresh);
   seen_.clear();
 }
@@ -175,7 +175,7 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
   std::shared_ptr<const keys> known;
   verdict v;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     known = keys_;
     if (const auto seen = seen_.find(token); seen != seen_.end()) v.requester = seen->second.requester;
   }
@@ -184,7 +184,7 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
   if (!v.requester) return v;
   if (auto why = validity_error(*v.requester, now_s); !why.empty()) return {nullptr, std::move(why)};
   if (!is_new) return v;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (revoked_.has(signed_text(token))) return {nullptr, "The token was revoked when its user signed out."};
   if (seen_.size() >= seen_max)  // only a part, or all users would have to be verified again at once
     std::erase_if(seen_, [&, n = 0](const auto& s) mutable { return s.second.requester->until_s <= now_s || ++n % 8 == 0; });
@@ -195,7 +195,7 @@ verdict token_verifier::verify_credential(const std::string& token, std::int64_t
 bool token_verifier::lacks_key_of(const std::string& token) const {
   std::shared_ptr<const keys> known;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (seen_.contains(token)) return false;
     known = keys_;
   }
@@ -206,7 +206,7 @@ bool token_verifier::lacks_key_of(const std::string& token) const {
 
 verdict token_verifier::verify_id_token(const std::string& token, const std::string& client_id, const std::string& nonce,
                                         std::int64_t now_s) const {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto known = keys_;
   lock.unlock();
   auto v = check(token, *known, client_id);
@@ -220,14 +220,14 @@ std::string token_verifier::revoke(const std::string& token, std::int64_t now_s)
   const auto v = verify_credential(token, now_s);
   if (!v.requester) return {};
   const auto digest = digest_of(signed_text(token));
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   revoked_.add(signed_text(token), v.requester->until_s, now_s);
   std::erase_if(seen_, [&](const auto& s) { return s.second.digest == digest; });
   return revocation_line(digest, v.requester->until_s);
 }
 
 void token_verifier::add_revocations(std::string_view lines, std::int64_t now_s) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (const auto added = revoked_.add_lines(lines, now_s); !added.empty())
     std::erase_if(seen_, [&](const auto& s) { return added.contains(s.second.digest); });
 }
@@ -263,7 +263,7 @@ verdict token_verifier::check(const std::string& token, const keys& known, const
 
 bool revocation_list::add(std::string_view text, std::int64_t until_s, std::int64_t now_s) {
   auto digest = digest_of(text);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (until_s_.contains(digest)) return false;
   if (until_s_.size() >= entries_max) std::erase_if(until_s_, [&](const auto& e) { return e.second <= now_s; });
   if (until_s_.size() >= entries_max) until_s_.erase(std::ranges::min_element(until_s_, {}, [](const auto& e) { return e.second; }));
@@ -273,13 +273,13 @@ bool revocation_list::add(std::string_view text, std::int64_t until_s, std::int6
 
 bool revocation_list::has(std::string_view text) const {
   const auto digest = digest_of(text);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return until_s_.contains(digest);
 }
 
 std::string revocation_list::lines(std::int64_t now_s) const {
   std::string all;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& [digest, until_s] : until_s_)
     if (until_s > now_s) all += revocation_line(digest, until_s);
   return all;
@@ -287,7 +287,7 @@ std::string revocation_list::lines(std::int64_t now_s) const {
 
 std::string revocation_list::digest(std::int64_t now_s) const {
   std::uint64_t sum = 0;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& [digest, until_s] : until_s_) {
     std::uint64_t part = 0;
     std::from_chars(digest.data(), digest.data() + 2 * sizeof part, part, 16);
@@ -300,7 +300,7 @@ std::unordered_set<std::string> revocation_list::add_lines(std::string_view line
   constexpr std::size_t digits = 64;
   const auto rank = [](const auto& e) { return std::pair(e.second, std::string_view(e.first)); };
   std::unordered_set<std::string> added;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (auto end = lines.find('\n'); end != std::string_view::npos && end > digits; lines.remove_prefix(end + 1), end = lines.find('\n')) {
     std::int64_t until_s = 0;
     if (std::from_chars(lines.data() + digits + 1, lines.data() + end, until_s).ec != std::errc{}) break;

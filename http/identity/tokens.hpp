@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +13,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "http/identity/principal.hpp"
 #include "http/identity/settings.hpp"
 
@@ -37,8 +37,8 @@ class revocation_list {
   std::unordered_set<std::string> add_lines(std::string_view lines, std::int64_t now_s);
 
  private:
-  mutable std::mutex mutex_;
-  std::unordered_map<std::string, std::int64_t> until_s_;  // by digest
+  mutable mutex mutex_;
+  std::unordered_map<std::string, std::int64_t> until_s_ GUARDED_BY(mutex_);  // by digest
 };
 
 /// Whether the text is a JSON Web Key Set with a public key that tokens can be checked with.
@@ -77,13 +77,13 @@ class token_verifier {
   std::string validity_error(const principal& p, std::int64_t now_s) const;
 
   const token_settings settings_;
-  mutable std::mutex mutex_;
-  std::shared_ptr<const keys> keys_;
+  mutable mutex mutex_;
+  std::shared_ptr<const keys> keys_ GUARDED_BY(mutex_);
   struct seen_token {
     std::shared_ptr<const principal> requester;
     std::string digest;  ///< as revoked_ would have it
   };
-  mutable std::unordered_map<std::string, seen_token> seen_;  ///< by their tokens; none of them has ended
+  mutable std::unordered_map<std::string, seen_token> seen_ GUARDED_BY(mutex_);  ///< by their tokens; none of them has ended
   revocation_list revoked_;
 };
 

@@ -103,7 +103,10 @@ class connection : public std::enable_shared_from_this<connection> {
 
   bool become_consumer() {
     if (payer_) std::exchange(payer_, {}).shares->remove(holder_, http::steady_ms());
-    if (owner_.of_consumers >= owner_.shared.settings.connections_max) return refuse("The limit kafka.connectionsMax is reached."), false;
+    if (owner_.of_consumers >= owner_.shared.settings.connections_max) {
+      refuse("The limit kafka.connectionsMax is reached.");
+      return false;
+    }
     ++owner_.of_consumers;
     return is_consumer_ = true;
   }
@@ -112,7 +115,8 @@ class connection : public std::enable_shared_from_this<connection> {
     const auto has_staff_role = [&](const feed::topic& t) { return http::is_staff(requester, t.declared->staff_roles); };
     if (http::is_staff(requester, limits().staff_roles) || std::ranges::any_of(owner_.shared.events.topics().all(), has_staff_role))
       return become_consumer();
-    return pay_as(http::user_named(identity::stable_name_of(requester))), true;
+    pay_as(http::user_named(identity::stable_name_of(requester)));
+    return true;
   }
 
   // No meter runs on this thread, so the cost is estimated.

@@ -35,7 +35,8 @@ void set_offset(std::string& place, std::uint64_t offset) {
 struct size_counter {
   std::size_t size = 0;
   void number(std::int64_t n) noexcept {
-    for (auto rest = wire::zigzag(n); ++size, rest >= 0x80;) rest >>= 7U;
+    ++size;
+    for (auto rest = wire::zigzag(n); rest >= 0x80; rest >>= 7U) ++size;
   }
   void raw(std::string_view bytes) noexcept { size += bytes.size(); }
 };

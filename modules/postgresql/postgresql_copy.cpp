@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <functional>
 #include <future>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
@@ -21,6 +20,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/money.hpp>
+#include "core/base/process/mutex.hpp"
 #include "core/base/text/text.hpp"
 #include "core/declaration/derived_definition.hpp"
 #include "core/encoding/json.hpp"
@@ -80,11 +80,11 @@ class connection {
     server_ = begin_beside(url, password, stop).release();
     await_server(stop);
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       socket_ = ::PQsocket(server_);
     }
     on_stop_.emplace(stop, [this] {  // at once, where it was told so meanwhile
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       if (socket_ >= 0) ::shutdown(socket_, SHUT_RDWR);
     });
   }
@@ -92,7 +92,7 @@ class connection {
   void close() noexcept {
     on_stop_.reset();
     {
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       socket_ = -1;
     }
     ::PQfinish(server_);
@@ -159,8 +159,8 @@ class connection {
 
   PGconn* server_ = nullptr;
   std::unordered_map<std::string, std::string> prepared_;  // their names by their texts
-  std::mutex mutex_;                                       // of the socket, which another thread may shut
-  int socket_ = -1;
+  mutex mutex_;                                            // another thread may shut the socket
+  int socket_ GUARDED_BY(mutex_) = -1;
   std::optional<std::stop_callback<std::function<void()>>> on_stop_;
 };
 

@@ -20,7 +20,7 @@ backup_scheduler::backup_scheduler(parts p)
       shards_(parts_.shards.size()) {}
 
 backup_scheduler::shard_state backup_scheduler::state_of(std::size_t shard) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return shards_[shard];
 }
 
@@ -61,7 +61,7 @@ void backup_scheduler::follow_leadership(std::size_t shard) {
     next.writer = std::make_shared<backup_writer>(backup_writer::parts{parts_.objects, parts_.folder, history, shard, from.data,
                                                                        from.commits, from.directory, parts_.store, parts_.retries.random,
                                                                        writer_id_, parts_.retries, parts_.parallel_requests});
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   shards_[shard] = std::move(next);
 }
 
@@ -74,7 +74,7 @@ void backup_scheduler::send_commits(std::size_t shard, bool is_last) {
     const auto system_end = parts_.shards.size() > 1 && parts_.system_end ? parts_.system_end() : 0;  // before the time
     is_restorable = before.writer->send_commits(wall_ms(), is_last, system_end);
   });
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& s = shards_[shard];
   const bool has_new_chain = error.empty() && s.is_restorable && !is_restorable;  // the store may have lost objects
   const bool is_back = error.empty() && !s.commits_error.empty() && !s.expiry_error.empty();
@@ -97,7 +97,7 @@ void backup_scheduler::expire(std::size_t shard) {
     if (const auto until = before.writer->expire(now, parts_.retention); until && *until <= now)
       complete_at_ms = now_ms - static_cast<std::int64_t>(now - *until);
   });
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& s = shards_[shard];
   if (s.writer != before.writer) return;
   if (error.empty() && !s.is_restorable) s.complete_at_ms = complete_at_ms;
@@ -112,7 +112,7 @@ void backup_scheduler::send_base(std::size_t shard) {
       !before.writer->needs_base(wall_ms(), parts_.base_interval))
     return;
   const auto error = attempt([&] { before.writer->send_base(wall_ms(), before.leadership.get_token()); });
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& s = shards_[shard];
   if (s.writer != before.writer) return;
   s.base_error = error;
@@ -124,7 +124,7 @@ void backup_scheduler::send_base(std::size_t shard) {
 
 std::optional<std::int64_t> backup_scheduler::age_ms() const {
   std::int64_t age = 0;
-  for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
+  for (std::size_t shard = 0; shard < parts_.shards.size(); ++shard) {
     const auto s = state_of(shard);
     if (!s.writer && !parts_.shards[shard].leads()) continue;
     if (!s.complete_at_ms) return std::nullopt;
@@ -135,7 +135,7 @@ std::optional<std::int64_t> backup_scheduler::age_ms() const {
 
 backup_scheduler::last_errors backup_scheduler::errors() const {
   last_errors all;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& s : shards_) {
     if (s.writer && s.writer->has_lost_objects())
       all.commits = "The store does not list objects that it has accepted. A new base backup replaces them; check the store.";
@@ -147,7 +147,7 @@ backup_scheduler::last_errors backup_scheduler::errors() const {
 }
 
 bool backup_scheduler::is_append_only() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return std::ranges::any_of(shards_, [](const shard_state& s) { return s.writer && s.writer->is_append_only(); });
 }
 

@@ -7,6 +7,7 @@
 
 #include <deque>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/backup/backup_writer.hpp"
 
 namespace crema::storage {
@@ -75,8 +76,8 @@ class backup_scheduler {
   const parts parts_;
   const std::uint64_t writer_id_ = parts_.retries.random();
   std::vector<std::deque<std::uint64_t>> last_changes_;  // by shard: as of each of the last calls of follow_commits()
-  mutable std::mutex mutex_;
-  std::vector<shard_state> shards_;
+  mutable mutex mutex_;
+  std::vector<shard_state> shards_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::storage

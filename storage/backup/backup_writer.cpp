@@ -66,12 +66,12 @@ std::string batch_content(const commit_buffer::write_sets& commits) {
 }  // namespace
 
 backup_writer::chain_state backup_writer::chain() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return chain_;
 }
 
 void backup_writer::break_chain(std::uint64_t number) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (chain_.number == number) chain_.is_broken = chain_.has_lost_objects = true;
 }
 
@@ -165,7 +165,7 @@ void backup_writer::check_store(std::uint64_t now_ms) {
       foreign_backup_marker.remove(parts_.directory);
       send_ancestors(now_ms);
       mark_own_ancestor(now_ms);
-      const std::lock_guard lock(mutex_);
+      const lock_guard lock(mutex_);
       chain_.tip = tip;
     }
   }
@@ -188,7 +188,7 @@ void backup_writer::begin_chain(std::uint64_t now_ms) {
   put(first.key(), {});
   sent_erasures_.clear();  // the store may have lost them, too
   recent_.clear();
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   chain_ = {.number = chain_.number + 1, .tip = first, .has_lost_objects = chain_.has_lost_objects};
 }
 
@@ -268,7 +268,7 @@ void backup_writer::append(const chain_state& to, const commit_buffer::write_set
   last_batch{next.key(), parts_.history}.write(parts_.directory);  // its loss costs only a base backup
   parts_.commits.drop_before(next.end);
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     assert_that(chain_.number == to.number && chain_.tip->id == tip.id, "only the sending thread extends the chain");
     chain_.tip = next;
     if (reaches_base) chain_.next_base.reset();
@@ -336,7 +336,7 @@ void backup_writer::send_base(std::uint64_t now_ms, const std::stop_token& stop)
   for (std::uint64_t part = 0; part < base.parts; ++part) send_part(copy.path / data_file_name, base, part, stop);
   if (list(folder_, bases_folder).complete_base(base.id) == nullptr)
     throw storage_error(storage_errc::io, "The store does not list the base backup that it has accepted; check the store.");
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (chain_.number != number)
     throw storage_error(storage_errc::outdated,
                         "The store does not keep up with the commits; use a faster one, or raise backup.bufferBytes.");

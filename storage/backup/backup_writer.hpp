@@ -17,8 +17,8 @@
 #include <deque>
 #include <exception>
 #include <functional>
-#include <mutex>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/backup/retry_policy.hpp"
 #include "storage/backup/stored_history.hpp"
 #include "storage/backup/writer_conflict.hpp"
@@ -125,8 +125,8 @@ class backup_writer {
   std::atomic<bool> is_append_only_ = false;
   std::uint64_t sampled_end_ = 0;
   std::uint64_t system_end_ = 0;  // as of the chain's tip
-  mutable std::mutex mutex_;
-  chain_state chain_;
+  mutable mutex mutex_;
+  chain_state chain_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::storage

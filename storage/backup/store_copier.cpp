@@ -35,7 +35,7 @@ store_copier::store_copier(const store& of)
 }
 
 void store_copier::start(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   std::erase_if(under_way_, [](const auto& b) { return b.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
   under_way_.push_back(threads_.spawn([this, wanted, done = std::move(done)]() mutable {
     const auto tell = std::exchange(done, nullptr);  // the task outlives this call, and must not keep the callback's captures alive
@@ -45,7 +45,7 @@ void store_copier::start(const backup_request& wanted, std::function<void(std::o
 
 void store_copier::end() {
   cancel();
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto all = std::exchange(under_way_, {});
   lock.unlock();
   for (const auto& b : all) threads_.join(b);

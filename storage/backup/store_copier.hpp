@@ -2,11 +2,11 @@
 
 #include <functional>
 #include <future>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/ports/node_operations.hpp"
 #include "storage/store.hpp"
 
@@ -38,8 +38,8 @@ class store_copier {
   const store& of_;
   const threads threads_;
   std::stop_source stop_;
-  std::mutex mutex_;
-  std::vector<std::shared_future<void>> under_way_;  // may include finished backups
+  mutex mutex_;
+  std::vector<std::shared_future<void>> under_way_ GUARDED_BY(mutex_);  // may include finished backups
 };
 
 }  // namespace crema::storage

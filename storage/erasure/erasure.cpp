@@ -15,8 +15,17 @@ namespace {
 constexpr std::string_view erasure_prefix = "erasure/";  // FROZEN
 
 void drop_used_inputs(erasure& e) {
-  if (e.phase() > erasure_phase::searching) e.named.clear(), e.related.clear();
-  if (e.phase() >= erasure_phase::purging) e.secret.clear(), e.accounts.clear(), e.texts.clear(), e.keys.clear(), e.mandatory.clear();
+  if (e.phase() > erasure_phase::searching) {
+    e.named.clear();
+    e.related.clear();
+  }
+  if (e.phase() >= erasure_phase::purging) {
+    e.secret.clear();
+    e.accounts.clear();
+    e.texts.clear();
+    e.keys.clear();
+    e.mandatory.clear();
+  }
 }
 
 std::optional<std::uint64_t> parse_personal_value(const system_declaration& system, std::string_view subject) {

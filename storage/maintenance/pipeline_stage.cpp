@@ -12,7 +12,7 @@ pipeline_stage::pipeline_stage(const job_options& job) {
 
 pipeline_stage::~pipeline_stage() {
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     ending_ = true;
   }
   changed_.notify_all();
@@ -22,26 +22,26 @@ pipeline_stage::~pipeline_stage() {
 void pipeline_stage::post(std::function<void()> task) {
   if (!thread_.joinable()) return task();
   wait(tasks_max - 1);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   tasks_.push_back(std::move(task));
   changed_.notify_all();
 }
 
 void pipeline_stage::wait(std::size_t unfinished) {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [&] { return failure_ || tasks_.size() <= unfinished; });
+  unique_lock lock(mutex_);
+  changed_.wait(lock, [&]() REQUIRES(mutex_) { return failure_ || tasks_.size() <= unfinished; });
   if (failure_) std::rethrow_exception(failure_);
 }
 
 bool pipeline_stage::wait_for(std::chrono::milliseconds time) {
-  std::unique_lock lock(mutex_);
-  return changed_.wait_for(lock, time, [this] { return failure_ || tasks_.empty(); });
+  unique_lock lock(mutex_);
+  return changed_.wait_for(lock, time, [this]() REQUIRES(mutex_) { return failure_ || tasks_.empty(); });
 }
 
 void pipeline_stage::run() {
   process::schedule_as_batch();
-  for (std::unique_lock lock(mutex_); !failure_; changed_.notify_all()) {
-    changed_.wait(lock, [this] { return ending_ || !tasks_.empty(); });
+  for (unique_lock lock(mutex_); !failure_; changed_.notify_all()) {
+    changed_.wait(lock, [this]() REQUIRES(mutex_) { return ending_ || !tasks_.empty(); });
     if (ending_) return;
     auto task = std::move(tasks_.front());
     lock.unlock();

@@ -6,9 +6,9 @@
 #include <deque>
 #include <exception>
 #include <functional>
-#include <mutex>
 #include <thread>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/maintenance/job_options.hpp"
 
 namespace crema::storage {
@@ -33,11 +33,11 @@ class pipeline_stage {
  private:
   void run();
 
-  std::mutex mutex_;
+  mutex mutex_;
   std::condition_variable changed_;
-  std::deque<std::function<void()>> tasks_;  // the first one is running
-  std::exception_ptr failure_;
-  bool ending_ = false;
+  std::deque<std::function<void()>> tasks_ GUARDED_BY(mutex_);  // the first one is running
+  std::exception_ptr failure_ GUARDED_BY(mutex_);
+  bool ending_ GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 

@@ -41,7 +41,8 @@ void shorten(restore_cut& consistent, std::span<const store* const> shards, cons
   source.cut = all;
   time_span omitted, inconsistent;
   for (merged_log log(source, common); const auto next = log.next();) {
-    const auto& [shard, raw] = *next;
+    const auto shard = next->shard;
+    const auto& raw = next->raw;
     if (raw.sequence < common) continue;
     if (!raw.intact()) return;
     const auto r = decode_body(raw.sequence, raw.partition, raw.body, types);
@@ -60,7 +61,10 @@ void shorten(restore_cut& consistent, std::span<const store* const> shards, cons
     const auto note = [&](const address& a) { all.last_numbers[a.context] = std::max(all.last_numbers[a.context], a.id); };
     note(r.correlation);
     if (r.intent) note(r.intent->root);
-    for (const auto& m : r.messages) note(m.correlation), note(m.from);
+    for (const auto& m : r.messages) {
+      note(m.correlation);
+      note(m.from);
+    }
   }
   if (omitted.is_long() && !inconsistent.is_long()) consistent = std::move(all);
 }

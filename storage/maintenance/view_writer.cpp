@@ -53,7 +53,7 @@ void forget_views(store& s, const system_declaration& system) {
 
 }  // namespace
 
-view_writer::view_writer(store& s, std::mutex& writing, const system_declaration& system, const job_options& job)
+view_writer::view_writer(store& s, mutex& writing, const system_declaration& system, const job_options& job)
     : store_(s), writing_(writing), journal_(s, system) {
   const auto in = read_shard_position(*s.read());
   for (const auto& v : system.views)
@@ -80,7 +80,7 @@ void view_writer::write(view_build& view) {
   view.unwritten = 0;
   if (view.failure) return;
   auto item = view.made.take_with_checkpoint();  // also without new rows, or a node would read these records again
-  const std::lock_guard lock(writing_);
+  const lock_guard lock(writing_);
   journal_.write({&item, 1});
 }
 
@@ -88,7 +88,7 @@ std::optional<std::string> view_writer::finish() {
   for (auto& view : views_) view.stage.post([this, &view] { write(view); });
   for (auto& view : views_) view.stage.wait();
   std::string failures;
-  const std::lock_guard lock(writing_);
+  const lock_guard lock(writing_);
   const auto tx = store_.write();
   for (const auto& view : views_) {
     if (view.failure) failures.append(view.failure->what()).append("; ");
@@ -110,7 +110,7 @@ void rebuild_views(store& s, const system_declaration& system, const job_options
   constexpr std::uint64_t records_per_snapshot = 2000;  // a snapshot keeps in memory what is written meanwhile
   begin_initialization(s, initialization::views);
   forget_views(s, system);
-  std::mutex writing;
+  mutex writing;
   view_writer views(s, writing, system, job);
   progress_meter progress(job, "building the views", next_sequence(*s.read()));
   const auto types = system.catalog();

@@ -2,10 +2,10 @@
 
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/maintenance/record_batch.hpp"
 #include "storage/tables/projection.hpp"
@@ -16,7 +16,7 @@ namespace crema::storage {
 class view_writer {
  public:
   /// The store has no views yet. Whoever else writes to it meanwhile holds `writing`.
-  view_writer(store& s, std::mutex& writing, const system_declaration& system, const job_options& job);
+  view_writer(store& s, mutex& writing, const system_declaration& system, const job_options& job);
 
   void take(const std::shared_ptr<const record_batch>& batch);
   /// Writes the rest. If a view has thrown, returns what to tell the operator: that view is incomplete, and left to a node to build.
@@ -38,7 +38,7 @@ class view_writer {
   void write(view_build& view);
 
   store& store_;
-  std::mutex& writing_;
+  mutex& writing_;
   journal_writer journal_;
   std::deque<view_build> views_;
   std::vector<const view_declaration*> global_views_;

@@ -4,11 +4,11 @@
 #include <atomic>
 #include <cerrno>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <stdexcept>
 #include <thread>
 
+#include "core/base/process/mutex.hpp"
 #include "testkit/disk/disk_calls.hpp"
 #include "testkit/disk/disk_model.hpp"
 #include "testkit/disk/raw_file_calls.hpp"
@@ -17,7 +17,7 @@ namespace crema::testing {
 
 namespace {
 
-constinit std::mutex the_mutex;           // held during each operation of the disk
+constinit mutex the_mutex;                // held during each operation of the disk
 thread_local bool past_the_disk = false;  // this thread is inside the faulty disk
 
 class at_work {
@@ -28,7 +28,7 @@ class at_work {
   at_work& operator=(const at_work&) = delete;
 
  private:
-  std::lock_guard<std::mutex> lock_;
+  lock_guard<mutex> lock_;
 };
 
 int failed(int error) {

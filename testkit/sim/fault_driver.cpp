@@ -65,8 +65,14 @@ void fault_driver::last(const fault& f, std::function<void()> stop) {
 
 bool fault_driver::strikes(const fault& f) {
   if (f.kind == fault_kind::skip_to_timer) return skip_to_timer(f);
-  if (is_service_message_fault(f.kind)) return services_.begin(f), true;
-  if (f.kind == fault_kind::service_outage) return begin_outage(f), true;
+  if (is_service_message_fault(f.kind)) {
+    services_.begin(f);
+    return true;
+  }
+  if (f.kind == fault_kind::service_outage) {
+    begin_outage(f);
+    return true;
+  }
   const auto actor = actor_killed_by(f.kind);
   const bool is_of_actors =
       !actor.empty() || !registry_name_of(f.kind).empty() || f.kind == fault_kind::stop_context || f.kind == fault_kind::sink_fails;
@@ -151,13 +157,19 @@ nlohmann::json registry_fault(const fault& f, const system_declaration& system, 
   nlohmann::json j{{"kind", registry_name_of(f.kind)}, {"target", one}, {"seed", 1 + f.pick}, {"durationMs", 1 + f.pick % 400}};
   switch (f.kind) {
     case fault_kind::inject_crash: j["rate"] = 0.5; break;
-    case fault_kind::inject_throw: j["rate"] = 0.5, j["count"] = 3; break;  // too few to dead-letter a message
+    case fault_kind::inject_throw:
+      j["rate"] = 0.5;
+      j["count"] = 3;
+      break;  // too few to dead-letter a message
     case fault_kind::inject_slow: j["delayMaxMs"] = 30; break;
     case fault_kind::inject_hang: j["count"] = 2; break;
     case fault_kind::inject_full: j["count"] = 3; break;
     case fault_kind::inject_stall: j["target"] = showing[f.pick % showing.size()] + "/projector"; break;
     case fault_kind::inject_delay: j["delayMaxMs"] = 100; [[fallthrough]];
-    default: j["target"] = one + "->" + other, j["rate"] = 0.5; break;
+    default:
+      j["target"] = one + "->" + other;
+      j["rate"] = 0.5;
+      break;
   }
   return j;
 }

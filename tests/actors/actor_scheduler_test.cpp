@@ -125,7 +125,13 @@ TEST_CASE("scheduler: given two actor systems on the same workers, then one ends
   std::promise<void> began, gate;
   config settings(2);
   caf::actor_system busy(settings);
-  caf::anon_send(busy.spawn([&]() -> caf::behavior { return {[&](int) { began.set_value(), gate.get_future().wait(); }}; }), 0);
+  caf::anon_send(busy.spawn([&]() -> caf::behavior {
+    return {[&](int) {
+      began.set_value();
+      gate.get_future().wait();
+    }};
+  }),
+                 0);
   began.get_future().wait();
   notes book;
   {

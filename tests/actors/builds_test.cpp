@@ -53,7 +53,10 @@ class office : public stepped_node {
 
   static place order_of(std::int64_t amount) { return compose<place>(buyer{"ann"}, price{amount}); }
   /// Runs the actors, then commits once. Returns false if there was nothing to commit.
-  bool round() { return run_actors(), commit(); }
+  bool round() {
+    run_actors();
+    return commit();
+  }
   /// The builder takes its snapshot while the other actors' changes are queued ahead of its step, but not committed.
   bool round_with_builder_last() {
     auto& jobs = coordinator().jobs;

@@ -43,8 +43,14 @@ class counts_looks final : public storage::wrapping_store {
   class counting final : public storage::snapshot {
    public:
     counting(std::unique_ptr<storage::snapshot> below, int& looks) : below_(std::move(below)), looks_(looks) {}
-    std::optional<std::string_view> get(storage::table t, std::string_view key) const override { return note(t), below_->get(t, key); }
-    std::unique_ptr<storage::cursor> open(storage::table t) const override { return note(t), below_->open(t); }
+    std::optional<std::string_view> get(storage::table t, std::string_view key) const override {
+      note(t);
+      return below_->get(t, key);
+    }
+    std::unique_ptr<storage::cursor> open(storage::table t) const override {
+      note(t);
+      return below_->open(t);
+    }
     std::uint64_t count(storage::table t) const override { return below_->count(t); }
 
    private:

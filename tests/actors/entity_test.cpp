@@ -278,7 +278,10 @@ TEST_CASE("limits: a busy aggregate with a full queue rejects requests but never
   answers all;
   all.push_back(n.send("account", 1, deposit{1, "ask1"}));
   n.run_until_idle();
-  for (int i = 0; i < 5; ++i) all.push_back(n.send("account", 1, deposit{1, "m" + std::to_string(i)})), n.run_until_idle();
+  for (int i = 0; i < 5; ++i) {
+    all.push_back(n.send("account", 1, deposit{1, "m" + std::to_string(i)}));
+    n.run_until_idle();
+  }
   n.advance(milliseconds(200));
   CHECK(count_ok(all) == 6);
   CHECK(n.row<shadow>("shadow", 1)->tags == n.row<account>("account", 1)->tags);

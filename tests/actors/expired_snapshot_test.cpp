@@ -18,7 +18,10 @@ class impatient_store final : public storage::wrapping_store {
  public:
   impatient_store() : wrapping_store(std::shared_ptr<storage::store>(storage::make_memory_store())) {}
 
-  void expire(table t, int nth) { in_ = t, left_ = nth; }
+  void expire(table t, int nth) {
+    in_ = t;
+    left_ = nth;
+  }
   bool expired() const { return left_ <= 0; }
   std::unique_ptr<storage::snapshot> read() const override { return std::make_unique<view>(*this, below_->read()); }
 
@@ -26,9 +29,18 @@ class impatient_store final : public storage::wrapping_store {
   class view final : public storage::snapshot {
    public:
     view(const impatient_store& of, std::unique_ptr<storage::snapshot> below) : of_(of), below_(std::move(below)) {}
-    std::optional<std::string_view> get(table t, std::string_view key) const override { return of_.look(t), below_->get(t, key); }
-    std::unique_ptr<storage::cursor> open(table t) const override { return of_.look(t), below_->open(t); }
-    std::uint64_t count(table t) const override { return of_.look(t), below_->count(t); }
+    std::optional<std::string_view> get(table t, std::string_view key) const override {
+      of_.look(t);
+      return below_->get(t, key);
+    }
+    std::unique_ptr<storage::cursor> open(table t) const override {
+      of_.look(t);
+      return below_->open(t);
+    }
+    std::uint64_t count(table t) const override {
+      of_.look(t);
+      return below_->count(t);
+    }
 
    private:
     const impatient_store& of_;

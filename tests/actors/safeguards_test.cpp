@@ -32,7 +32,10 @@ TEST_CASE("safeguard: given a step that is not on disk yet, when its aggregate w
     n.run_actors();
     n.advance_without_disk(milliseconds(2000));
     if (for_room) {
-      for (int others = 0; others < 4; ++others) (void)n.send("account", {}, deposit{1, "o"}), n.run_actors();
+      for (int others = 0; others < 4; ++others) {
+        (void)n.send("account", {}, deposit{1, "o"});
+        n.run_actors();
+      }
     }
     const auto b = n.send("account", 1, deposit{1, "b"});
     n.run_until_idle();
@@ -60,7 +63,10 @@ TEST_CASE("safeguard: given a notifier of an older epoch, when it has delivered,
   n.sink->failures_left = 1;
   REQUIRE_FALSE(n.ask("account", {}, deposit{5, "a"}).refused);
   n.node().shared().journal.set_epoch({desk, storage::call_partition}, 1000000);
-  while (n.sink->delivered.empty()) n.pass_time(milliseconds(1)), n.run_until_idle();
+  while (n.sink->delivered.empty()) {
+    n.pass_time(milliseconds(1));
+    n.run_until_idle();
+  }
   CHECK(n.rows_in(storage::table::outbox) == 1);
   n.advance(milliseconds(2000));
   CHECK(n.rows_in(storage::table::outbox) == 0);

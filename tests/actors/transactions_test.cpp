@@ -601,7 +601,10 @@ TEST_CASE("transactions: while the root's shard is away, its pending step stays 
   b.intercepts = {};
   b.wait(10s);
   by_account expected{{2, 1}, {3, -1}, {5, 7}, {6, -7}};
-  if (has_committed) expected[1] = -5, expected[2] += 5;
+  if (has_committed) {
+    expected[1] = -5;
+    expected[2] += 5;
+  }
   CHECK(b.settle() == expected);
 }
 
@@ -663,7 +666,10 @@ TEST_CASE("transactions: given a chain that returns to a shard, and slow disks, 
 TEST_CASE("transactions: given a step that is lost after its early reply, then the chain runs again") {
   bank b(3);
   bool has_replied = false;
-  b.intercepts = [&](const actors::message_batch& batch) { return has_replied |= carries(batch, ask_message::kind::early_reply), false; };
+  b.intercepts = [&](const actors::message_batch& batch) {
+    has_replied |= carries(batch, ask_message::kind::early_reply);
+    return false;
+  };
   const auto sent = b.home(1).send("account", 1, changing(0, {forward(2, 3, 2)}));
   while (!has_replied) REQUIRE(b.step());
   b.home(3).crash();

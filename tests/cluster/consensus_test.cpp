@@ -43,7 +43,10 @@ class group {
           for (const auto& e : w->committed) apply(id, e);
           for (const auto* const sent : {&w->send, &w->send_when_durable})
             for (const auto& m : *sent)
-              if (const auto to = all_.find(m.to); to != all_.end()) ++messages, found[m.to].insert(to->second->step(m.payload));
+              if (const auto to = all_.find(m.to); to != all_.end()) {
+                ++messages;
+                found[m.to].insert(to->second->step(m.payload));
+              }
         }
     }
   }
@@ -57,7 +60,10 @@ class group {
  private:
   static void write(stored_replica& disk, const work& w) {
     if (w.cast) disk.last_ballot = *w.cast;
-    if (w.install) disk.state = w.install->of, disk.entries.clear();
+    if (w.install) {
+      disk.state = w.install->of;
+      disk.entries.clear();
+    }
     if (!w.append.empty()) std::erase_if(disk.entries, [&](const entry& old) { return old.index >= w.append.front().index; });
     disk.entries.insert(disk.entries.end(), w.append.begin(), w.append.end());
   }
@@ -126,11 +132,17 @@ TEST_CASE("consensus: given a replica that gives way, when nobody leads, then an
     CAPTURE(other_is_there);
     group g({1, 2, 3});
     g[1].defer_elections(true);
-    if (!other_is_there) g[2].defer_elections(true), g[3].defer_elections(true);
+    if (!other_is_there) {
+      g[2].defer_elections(true);
+      g[3].defer_elections(true);
+    }
     const auto somebody_leads = [&] { return g[1].status().leader != 0; };
     int ticks = 0;
     for (; ticks < 200 && !somebody_leads(); ++ticks)
-      for (const replica_id id : {1U, 2U, 3U}) g[id].tick(), g.settle();
+      for (const replica_id id : {1U, 2U, 3U}) {
+        g[id].tick();
+        g.settle();
+      }
     REQUIRE(somebody_leads());
     if (other_is_there) CHECK(g[1].status().leader != 1);
     if (!other_is_there) CHECK(ticks > 30);
@@ -147,7 +159,10 @@ TEST_CASE("consensus: given a new replica, when it is made a learner and then a 
   CHECK(g[1].change_members({1}, {2}));
   CHECK_FALSE(g[1].change_members({1, 2}, {}));  // one change at a time
   g.settle();
-  for (int n = 0; n < 3; ++n) g[1].tick(), g.settle();
+  for (int n = 0; n < 3; ++n) {
+    g[1].tick();
+    g.settle();
+  }
   CHECK(g.marks[2].who == members{{1}, {2}, {}, {}, false});
   CHECK(g[1].change_members({1, 2}, {}));
   g.settle();
@@ -168,7 +183,10 @@ TEST_CASE("consensus: given a cluster that has grown, when all lose their power 
       g.add(id, {});
       auto voters = g.marks[1].who.voters;
       CHECK(g[1].change_members(voters, {id}));
-      for (int n = 0; n < 4; ++n) g[1].tick(), g.settle();
+      for (int n = 0; n < 4; ++n) {
+        g[1].tick();
+        g.settle();
+      }
       voters.push_back(id);
       CHECK(g[1].change_members(voters, {}));
       g.settle();
@@ -177,7 +195,10 @@ TEST_CASE("consensus: given a cluster that has grown, when all lose their power 
     g.restart(back);
     const auto leads = [&](replica_id id) { return g[id].status().as == role::leader; };
     for (int ticks = 0; ticks < 200 && !leads(back[0]) && !leads(back[1]); ++ticks)
-      for (const auto id : back) g[id].tick(), g.settle();
+      for (const auto id : back) {
+        g[id].tick();
+        g.settle();
+      }
     REQUIRE((leads(back[0]) || leads(back[1])));
     CHECK(g[leads(back[0]) ? back[0] : back[1]].propose("after"));
     g.settle();
@@ -305,7 +326,10 @@ TEST_CASE("consensus: skipped ticks cause no message, and the election timeout g
   g[1].campaign();
   g.settle();
   g.messages = 0;
-  for (const replica_id id : {1U, 2U, 3U}) g[id].skip_ticks(100, id == 1 ? 0 : silence), g.settle();
+  for (const replica_id id : {1U, 2U, 3U}) {
+    g[id].skip_ticks(100, id == 1 ? 0 : silence);
+    g.settle();
+  }
   CHECK(g.messages == 0);
   g[2].tick();
   CHECK(g[2].status().as == (silence == 0 ? role::follower : role::candidate));

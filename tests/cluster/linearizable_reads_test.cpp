@@ -138,7 +138,12 @@ struct shared_reader {
     reads.gather([this](const std::optional<rejection>& why) { gone += why ? 0 : 1; });
   }
   void advance(std::optional<std::uint64_t> applied = {}) {
-    reads.advance([this](std::uint64_t number) { return asked.push_back(number), true; }, {}, applied);
+    reads.advance(
+        [this](std::uint64_t number) {
+          asked.push_back(number);
+          return true;
+        },
+        {}, applied);
   }
 
   shared_reads reads{7};

@@ -29,7 +29,10 @@ constexpr std::chrono::milliseconds time_limit{4500};  // not the default
 
 struct watched_store final : storage::wrapping_store {
   watched_store() : wrapping_store(storage::make_memory_store()) {}
-  std::unique_ptr<storage::snapshot> read() const override { return on_read(), below_->read(); }
+  std::unique_ptr<storage::snapshot> read() const override {
+    on_read();
+    return below_->read();
+  }
   std::function<void()> on_read = [] {};
 };
 

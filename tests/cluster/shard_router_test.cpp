@@ -89,7 +89,10 @@ TEST_CASE("shard router: it requests the pages of all shards before it waits for
     pending_page request_page(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,
                               const page_request& request) const override {
       *calls += "request ";
-      return [this, read = fake::facade::request_page(from, finder, arguments, request)] { return *calls += "wait ", read(); };
+      return [this, read = fake::facade::request_page(from, finder, arguments, request)] {
+        *calls += "wait ";
+        return read();
+      };
     }
     std::string* calls = nullptr;
   } shards[2];

@@ -64,12 +64,24 @@ TEST_CASE("pages: a change authenticated by cookie must pass the CSRF check") {
   for (const auto* const origin :
        {"null", "https://evil.example", "https://shop.example", "https://shop.example:82", "https://x.shop.example:81"})
     CHECK(refused([&](request& r) { r.origin = origin; }));
-  CHECK_FALSE(refused([](request& r) { r.origin = "https://Shop.example:81", r.sec_fetch_site = "same-origin"; }));
-  CHECK_FALSE(refused([](request& r) { r.verb = method::get, r.crema_page.clear(); }));
+  CHECK_FALSE(refused([](request& r) {
+    r.origin = "https://Shop.example:81";
+    r.sec_fetch_site = "same-origin";
+  }));
+  CHECK_FALSE(refused([](request& r) {
+    r.verb = method::get;
+    r.crema_page.clear();
+  }));
   // Behind a proxy that is trusted, the origin is the one that the browser sees.
-  const auto proxied = [](request& r) { r.origin = "https://coffee.example", r.x_forwarded_host = "coffee.example"; };
+  const auto proxied = [](request& r) {
+    r.origin = "https://coffee.example";
+    r.x_forwarded_host = "coffee.example";
+  };
   CHECK(refused(proxied));
-  CHECK_FALSE(refused([&](request& r) { proxied(r), r.trusted_peer = true; }));
+  CHECK_FALSE(refused([&](request& r) {
+    proxied(r);
+    r.trusted_peer = true;
+  }));
 }
 
 }  // namespace crema::http::access_test

@@ -159,7 +159,10 @@ class facade : public shard_facade {
     std::uint32_t seen = 0;
     for (const auto& e : log) {
       if (e.offset < q.from || (q.id && e.id != *q.id)) continue;
-      if (found.events.size() == q.limit || seen++ == q.scan_limit) return (found.at_end = false, found);
+      if (found.events.size() == q.limit || seen++ == q.scan_limit) {
+        found.at_end = false;
+        return found;
+      }
       found.events.push_back(e);
       found.next = e.offset + 1;
     }
@@ -319,17 +322,27 @@ class facade : public shard_facade {
   command_response execute_action(const command_request& r) {
     command_response answer;
     answer.replayed = replayed;
-    if (how == mode::refuse) return (answer.refused = refusal, answer);
+    if (how == mode::refuse) {
+      answer.refused = refusal;
+      return answer;
+    }
     if (const auto* place = r.command.as<place_cup>()) {
       answer.resource = rows[add({place->phone_number, place->qty, cup_status::ordered})];
       return answer;
     }
     const auto at = rows.find(*r.id);
-    if (at == rows.end()) return (answer.refused = rejection::not_found("There is no such cup."), answer);
-    if (r.expected_version && *r.expected_version != at->second.version)
-      return (answer.refused = rejection{rejection_kind::stale, "Changed meanwhile.", {}, 0}, answer);
-    if (const auto* f = changed_since(r.read_only, at->second.row.data()))
-      return (answer.refused = rejection::invalid(std::string(f->name), "Not so any more."), answer);
+    if (at == rows.end()) {
+      answer.refused = rejection::not_found("There is no such cup.");
+      return answer;
+    }
+    if (r.expected_version && *r.expected_version != at->second.version) {
+      answer.refused = rejection{rejection_kind::stale, "Changed meanwhile.", {}, 0};
+      return answer;
+    }
+    if (const auto* f = changed_since(r.read_only, at->second.row.data())) {
+      answer.refused = rejection::invalid(std::string(f->name), "Not so any more.");
+      return answer;
+    }
     auto changed = *at->second.row.as<cup>();
     changed.status = cup_status::canceled;
     at->second = {at->first, at->second.version + 1, value::of(std::move(changed))};

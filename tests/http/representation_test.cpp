@@ -13,7 +13,11 @@ struct reader {
   response shown{200, content::hal, "{\"qty\":2}", {}, false};
   bool kept = true;
 
-  explicit reader(method m = method::get) { q.verb = m, q.target = "/cups/1", shown.version = 3; }
+  explicit reader(method m = method::get) {
+    q.verb = m;
+    q.target = "/cups/1";
+    shown.version = 3;
+  }
   response get() const {
     auto r = shown;
     validate(r, q, kept);

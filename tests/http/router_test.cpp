@@ -331,7 +331,9 @@ TEST_CASE("router: idempotency keys are hashed with what they stand for") {
   auto other = s.make(method::post, "/cups", R"({"phoneNumber":"010","qty":3})");
   other.has_idempotency_key = true;
   other.idempotency_key = "k";
-  s.run(first), s.run(first), s.run(other);
+  s.run(first);
+  s.run(first);
+  s.run(other);
   const auto& asked = s.facade.asked;
   CHECK(asked[0].idempotency->key == asked[1].idempotency->key);
   CHECK(asked[0].idempotency->fingerprint == asked[1].idempotency->fingerprint);

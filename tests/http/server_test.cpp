@@ -67,7 +67,10 @@ class client {
     char bytes[4096];
     const auto n = ::recv(socket_, bytes, sizeof bytes, 0);
     was_reset = n < 0;
-    if (n <= 0) return (ended_ = true, false);
+    if (n <= 0) {
+      ended_ = true;
+      return false;
+    }
     seen.append(bytes, static_cast<std::size_t>(n));
     return true;
   }
@@ -582,7 +585,9 @@ TEST_CASE("server: a drain completes requests in flight, closes idle connections
   REQUIRE(half_sent.until_closed());
   INFO(half_sent.seen);
   CHECK(half_sent.count("HTTP/1.1 200") == 1);
-  waiting.half_close(), idle.half_close(), half_sent.half_close();
+  waiting.half_close();
+  idle.half_close();
+  half_sent.half_close();
   CHECK(done.wait_for(std::chrono::seconds(5)) == std::future_status::ready);
 }
 

@@ -271,7 +271,10 @@ class backup_check {
     found->may_be_erased = true;
     const auto number = static_cast<std::size_t>(found - customers_.begin());
     m.member->facade().shard(0).forget({"phoneNumber=" + phone_of(number)}, false, [this, number](const auto& accepted) {
-      if (accepted) customers_[number].erased_ms = clock_ms(), ++out_.erasures;
+      if (accepted) {
+        customers_[number].erased_ms = clock_ms();
+        ++out_.erasures;
+      }
     });
   }
 
@@ -289,7 +292,10 @@ class backup_check {
         compare_commits(m, backup);
       }
       for (auto& c : customers_)
-        if (!c.ordered_ms && c.order->answer && c.order->answer->status == 201) c.ordered_ms = clock_ms(), ++out_.orders;
+        if (!c.ordered_ms && c.order->answer && c.order->answer->status == 201) {
+          c.ordered_ms = clock_ms();
+          ++out_.orders;
+        }
       read_health();
     }
   }

@@ -203,7 +203,10 @@ class unreplicated_shards final : public shard_site {
   shard_stores back_up(const std::function<void()>& meanwhile) override {
     shard_stores copies;
     for (auto& m : machines_) {
-      for (auto steps = random_.below(1000); steps > 0; --steps) meanwhile(), take_step();
+      for (auto steps = random_.below(1000); steps > 0; --steps) {
+        meanwhile();
+        take_step();
+      }
       copies.push_back(copy_of(*m.disk));
     }
     return copies;
@@ -322,7 +325,10 @@ class replicated_shards final : public shard_site {
   // A node begins all copies at nearly the same time. So one comes from a later backup, as if it had been delayed.
   shard_stores back_up(const std::function<void()>& meanwhile) override {
     const auto first = take_backup(meanwhile);
-    for (auto steps = random_.below(2000); steps > 0; --steps) meanwhile(), take_step();
+    for (auto steps = random_.below(2000); steps > 0; --steps) {
+      meanwhile();
+      take_step();
+    }
     const auto later = take_backup(meanwhile);
     const auto delayed = random_.below(shards_ + 1);
     shard_stores copies;

@@ -86,6 +86,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 # A record is given as one list of values, though its parts are structs of their own (include/crema/record.hpp). g++ warns of that only on request.
 target_compile_options(crema_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-missing-braces>)
+# Checks the annotations of core/base/process/mutex.hpp.
+target_compile_options(crema_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 target_link_libraries(crema_flags INTERFACE Threads::Threads)
 find_program(MOLD mold)
 if(MOLD AND PROJECT_IS_TOP_LEVEL)

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <charconv>
 #include <csignal>
+#include <cstring>
 #include <initializer_list>
 #include <string_view>
 #include <tuple>

@@ -14,13 +14,13 @@ namespace crema::process {
 class loop_pool::loop final : public event_loop {
  public:
   loop(std::shared_ptr<loop_pool> pool, step_function of_loop) : step(std::move(of_loop)), pool_(std::move(pool)) {
-    const std::lock_guard lock(pool_->mutex_);
+    const lock_guard lock(pool_->mutex_);
     ++pool_->loops_;
   }
   ~loop() override { stop(); }
 
   void wake() override {
-    std::unique_lock lock(pool_->mutex_);
+    unique_lock lock(pool_->mutex_);
     if (!is_due) pool_->enqueue(*this);
     if (!is_due || is_running || pool_->sleepers_ == 0) return;
     lock.unlock();
@@ -28,7 +28,7 @@ class loop_pool::loop final : public event_loop {
   }
 
   void stop() override {
-    std::unique_lock lock(pool_->mutex_);
+    unique_lock lock(pool_->mutex_);
     if (!std::exchange(is_stopped, true)) {
       --pool_->loops_;
       std::erase(pool_->due_, this);
@@ -39,13 +39,14 @@ class loop_pool::loop final : public event_loop {
     lock.unlock();
     before_blocking();
     lock.lock();
-    pool_->step_ended_.wait(lock, [this] { return !is_running; });
+    pool_->step_ended_.wait(lock, [this]() REQUIRES(pool_->mutex_) { return !is_running; });
   }
 
   const step_function step;
-  // Under the pool's lock. A loop that is due while it runs joins the queue after that step.
-  bool is_due = false, is_running = false, is_stopped = false;
-  instant timer = when_woken;
+  // A loop that is due while it runs joins the queue after that step.
+  bool is_due GUARDED_BY(&loop_pool::mutex_) = false;
+  bool is_running GUARDED_BY(&loop_pool::mutex_) = false, is_stopped GUARDED_BY(&loop_pool::mutex_) = false;
+  instant timer GUARDED_BY(&loop_pool::mutex_) = when_woken;
 
  private:
   const std::shared_ptr<loop_pool> pool_;
@@ -53,14 +54,14 @@ class loop_pool::loop final : public event_loop {
 
 loop_pool::loop_pool(options o) : options_(std::move(o)) {
   watchdog::add(*this);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   while (workers_.size() < options_.threads) hire();
 }
 
 loop_pool::~loop_pool() {
   watchdog::remove(*this);
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     has_stopped_ = true;
   }
   called_->notify_all();
@@ -89,22 +90,22 @@ void loop_pool::work(worker& w) {
   current = &w;
   {
     const watched_thread watched(options_.name);  // a step may run an author's code
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     while (auto* const l = w.is_replaced ? nullptr : take(lock)) run(w, *l, lock);
     if (!due_.empty() || !timers_.empty() || !deferred_.empty()) called_->notify_one();
   }
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   w.has_ended = true;
 }
 
 // Null: the pool has stopped.
-loop_pool::loop* loop_pool::take(std::unique_lock<std::mutex>& lock) {
+loop_pool::loop* loop_pool::take(unique_lock& lock) {
   while (left_in_round_ == 0) {
     if (!deferred_.empty()) {
       auto ended = std::exchange(deferred_, {});
-      lock.unlock();
+      lock.unlock(mutex_);
       wake_batch::run(std::move(ended));
-      lock.lock();
+      lock.lock(mutex_);
       continue;
     }
     if (has_stopped_) return nullptr;
@@ -124,7 +125,7 @@ loop_pool::loop* loop_pool::take(std::unique_lock<std::mutex>& lock) {
 }
 
 // Only one thread waits for the next timer.
-void loop_pool::sleep(std::unique_lock<std::mutex>& lock) {
+void loop_pool::sleep(unique_lock& lock) {
   ++sleepers_;
   if (const auto next = timers_.empty() ? instant::max() : timers_.begin()->first; next < wakes_at_) {
     wakes_at_ = next;
@@ -136,16 +137,16 @@ void loop_pool::sleep(std::unique_lock<std::mutex>& lock) {
   --sleepers_;
 }
 
-void loop_pool::run(worker& w, loop& l, std::unique_lock<std::mutex>& lock) {
+void loop_pool::run(worker& w, loop& l, unique_lock& lock) {
   assert_that(!l.is_running && !l.is_stopped, "a loop runs one step at a time, and none after it has stopped");
   l.is_due = false;
   l.is_running = true;
   w.busy_since = std::chrono::steady_clock::now();
-  lock.unlock();
+  lock.unlock(mutex_);
   std::optional<wake_batch> batch;
   if (options_.batches_wake_ups) batch.emplace();
   const auto next = l.step();
-  lock.lock();
+  lock.lock(mutex_);
   if (batch) batch->move_to(deferred_);
   w.busy_since = instant::max();
   l.is_running = false;
@@ -173,12 +174,12 @@ void loop_pool::replace(worker& w) try {
 void loop_pool::before_blocking() {
   wake_batch::flush();
   if (current == nullptr) return;
-  const std::lock_guard lock(current->pool->mutex_);
+  const lock_guard lock(current->pool->mutex_);
   current->pool->replace(*current);
 }
 
 bool loop_pool::supervise() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto now = std::chrono::steady_clock::now();
   const bool has_work = !due_.empty() || !deferred_.empty() || (!timers_.empty() && timers_.begin()->first <= now);
   bool has_long_step = false;

@@ -11,13 +11,13 @@
 #include <deque>
 #include <list>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <string>
 #include <thread>
 #include <utility>
 
 #include "core/base/process/event_loop.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/wake_batch.hpp"
 
 namespace crema::process {
@@ -59,29 +59,29 @@ class loop_pool : public std::enable_shared_from_this<loop_pool> {
   };
 
   void work(worker& w);
-  loop* take(std::unique_lock<std::mutex>& lock);
-  void run(worker& w, loop& l, std::unique_lock<std::mutex>& lock);
-  void sleep(std::unique_lock<std::mutex>& lock);
-  void enqueue(loop& l);
-  void set_timer(loop& l, instant at);
-  void hire();
-  void replace(worker& w);
+  loop* take(unique_lock& lock) REQUIRES(mutex_);
+  void run(worker& w, loop& l, unique_lock& lock) REQUIRES(mutex_);
+  void sleep(unique_lock& lock) REQUIRES(mutex_);
+  void enqueue(loop& l) REQUIRES(mutex_);
+  void set_timer(loop& l, instant at) REQUIRES(mutex_);
+  void hire() REQUIRES(mutex_);
+  void replace(worker& w) REQUIRES(mutex_);
 
   static constinit inline thread_local worker* current = nullptr;
 
   const options options_;
   const std::shared_ptr<std::condition_variable> called_ =
       std::make_shared<std::condition_variable>();  // a wake_batch may outlive the pool
-  std::mutex mutex_;
+  mutex mutex_;
   std::condition_variable step_ended_;
-  std::list<worker> workers_;
-  std::deque<loop*> due_;
-  std::size_t left_in_round_ = 0;  // of the first due loops
-  std::set<std::pair<instant, loop*>> timers_;
-  wake_batch::wake_ups deferred_;
-  std::size_t loops_ = 0, sleepers_ = 0;
-  instant wakes_at_ = instant::max();  // one of the sleepers
-  bool has_stopped_ = false;
+  std::list<worker> workers_ GUARDED_BY(mutex_);
+  std::deque<loop*> due_ GUARDED_BY(mutex_);
+  std::size_t left_in_round_ GUARDED_BY(mutex_) = 0;  // of the first due loops
+  std::set<std::pair<instant, loop*>> timers_ GUARDED_BY(mutex_);
+  wake_batch::wake_ups deferred_ GUARDED_BY(mutex_);
+  std::size_t loops_ GUARDED_BY(mutex_) = 0, sleepers_ GUARDED_BY(mutex_) = 0;
+  instant wakes_at_ GUARDED_BY(mutex_) = instant::max();  // one of the sleepers
+  bool has_stopped_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace crema::process

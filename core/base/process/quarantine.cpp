@@ -11,10 +11,11 @@
 #include <deque>
 #include <fstream>
 #include <map>
-#include <mutex>
 #include <span>
 #include <sstream>
 #include <utility>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::process {
 
@@ -24,11 +25,11 @@ constexpr std::string_view entry_head = "step";
 constexpr std::size_t recent_crashes_max = 8;
 
 struct quarantine_state {
-  std::mutex mutex;
-  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> reports;  // by names and identity
-  std::deque<std::pair<std::uint64_t, std::uint64_t>> returned;            // of those, oldest first
-  std::vector<quarantine::entry> recent;
-  std::string file;
+  crema::mutex mutex;
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::string> reports GUARDED_BY(mutex);  // by names and identity
+  std::deque<std::pair<std::uint64_t, std::uint64_t>> returned GUARDED_BY(mutex);            // of those, oldest first
+  std::vector<quarantine::entry> recent GUARDED_BY(mutex);
+  std::string file GUARDED_BY(mutex);
 };
 
 // Never destroyed: a lost thread may still run while the process exits.
@@ -77,7 +78,7 @@ std::uint64_t quarantine::names_of(const step_label& label) noexcept {
 
 void quarantine::check(const step_label& label) {
   auto& all = the_quarantine();
-  const std::lock_guard lock(all.mutex);
+  const lock_guard lock(all.mutex);
   if (const auto at = all.reports.find({names_of(label), label.identity}); at != all.reports.end()) throw quarantined(at->second);
   if (label.sender.has_budget() && sender_quarantine::of_process().bars(label.sender, names_of(label), sender_quarantine::wall_ms()))
     throw quarantined(std::string(label.message) + " of " + std::string(label.context) +
@@ -87,7 +88,7 @@ void quarantine::check(const step_label& label) {
 void quarantine::add(entry e) {
   if (e.build != build_id()) return;
   auto& all = the_quarantine();
-  const std::lock_guard lock(all.mutex);
+  const lock_guard lock(all.mutex);
   if (!all.reports.try_emplace({e.names, e.identity}, std::move(e.report)).second) return;
   marks_[e.identity % marks_.size()] = true;
   sender_quarantine::of_process().add({e.sender, e.names, e.identity, e.at_ms});
@@ -96,7 +97,7 @@ void quarantine::add(entry e) {
 void quarantine::note_return(std::uint64_t names, std::uint64_t identity) {
   sender_quarantine::of_process().note_return(names, identity);
   auto& all = the_quarantine();
-  const std::lock_guard lock(all.mutex);
+  const lock_guard lock(all.mutex);
   all.returned.emplace_back(names, identity);
   if (all.returned.size() <= returned_max) return;
   const auto mark = all.returned.front().second % marks_.size();
@@ -119,7 +120,7 @@ void quarantine::open(const std::filesystem::path& file) {
   std::erase_if(stored, [](const entry& e) { return e.build != build_id(); });
   for (const auto& e : stored) add(e);
   auto& all = the_quarantine();
-  const std::lock_guard lock(all.mutex);
+  const lock_guard lock(all.mutex);
   all.recent.assign(stored.end() - static_cast<std::ptrdiff_t>(std::min(stored.size(), recent_crashes_max)), stored.end());
   all.file = std::filesystem::absolute(file);
   crash_file = all.file.c_str();
@@ -127,7 +128,7 @@ void quarantine::open(const std::filesystem::path& file) {
 
 std::vector<quarantine::entry> quarantine::recent_crashes() {
   auto& all = the_quarantine();
-  const std::lock_guard lock(all.mutex);
+  const lock_guard lock(all.mutex);
   return all.recent;
 }
 

@@ -9,11 +9,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/sender_id.hpp"
 
 namespace crema::process {
@@ -64,14 +64,14 @@ class sender_quarantine {
   using ends = std::map<std::uint64_t, std::int64_t>;  // of terms, by term::sender
 
   static std::int64_t end_of_term(const ends& all, sender_id sender);
-  void update_own_terms();
+  void update_own_terms() REQUIRES(mutex_);
 
   static constinit inline std::atomic<bool> has_offenses_{false};
 
-  mutable std::mutex mutex_;
-  std::vector<offense> offenses_;
-  ends own_;
-  std::map<std::string, ends> of_nodes_;
+  mutable mutex mutex_;
+  std::vector<offense> offenses_ GUARDED_BY(mutex_);
+  ends own_ GUARDED_BY(mutex_);
+  std::map<std::string, ends> of_nodes_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::process

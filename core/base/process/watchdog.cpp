@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <condition_variable>
 #include <list>
-#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
 
 #include "core/base/process/loop_pool.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/process/quarantine.hpp"
 #include "core/base/process/watched_thread.hpp"
@@ -40,13 +40,13 @@ class watch {
     std::thread([this] { run(); }).detach();
   }
 
-  std::mutex mutex;  // guards the next six; locked before a pool's
-  watchdog::settings settings;
-  std::list<thread_entry> threads;
-  std::vector<worker_pool*> pools;
-  std::vector<loop_pool*> loop_pools;
-  std::vector<lost_thread> lost;
-  bool is_exhausted = false;
+  crema::mutex mutex;  // locked before a pool's
+  watchdog::settings settings GUARDED_BY(mutex);
+  std::list<thread_entry> threads GUARDED_BY(mutex);
+  std::vector<worker_pool*> pools GUARDED_BY(mutex);
+  std::vector<loop_pool*> loop_pools GUARDED_BY(mutex);
+  std::vector<lost_thread> lost GUARDED_BY(mutex);
+  bool is_exhausted GUARDED_BY(mutex) = false;
   std::condition_variable has_lost;
 
  private:
@@ -59,7 +59,7 @@ class watch {
       last += passed;
       const auto elapsed = std::min(passed, idle_interval);
       quiet += elapsed;
-      const std::lock_guard lock(mutex);
+      const lock_guard lock(mutex);
       for (auto at = threads.begin(); at != threads.end();) {
         if (at->thread->sample(elapsed)) quiet = {};
         at = is_lost(*at) ? threads.erase(at) : std::next(at);
@@ -70,7 +70,7 @@ class watch {
     }
   }
 
-  bool is_lost(thread_entry& e) {
+  bool is_lost(thread_entry& e) REQUIRES(mutex) {
     auto& thread = *e.thread;
     const bool is_in_the_way = thread.samples_in_steps() > 1 && thread.pool() != nullptr && !thread.is_in_critical_section() &&
                                thread.pool()->stopping_time(thread.owner()) >= settings.step_timeout;
@@ -89,7 +89,7 @@ class watch {
     return true;
   }
 
-  void abandon(thread_entry& e, const step_label& label, bool has_timed_out) {
+  void abandon(thread_entry& e, const step_label& label, bool has_timed_out) REQUIRES(mutex) {
     auto step = e.stuck.value_or(stuck_step::of(label, {}));
     step.is_abandoned = true;
     if (settings.on_stuck) settings.on_stuck(step);
@@ -115,13 +115,13 @@ watch& the_watch() {
 }  // namespace
 
 void watchdog::configure(settings s) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   the_watch().settings = std::move(s);
 }
 
 std::vector<stuck_step> watchdog::stuck_steps(const void* owner) {
   std::vector<stuck_step> all;
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   for (const auto& e : the_watch().threads)
     if (e.stuck && (owner == nullptr || owner == e.thread->owner())) all.push_back(*e.stuck);
   for (const auto& l : the_watch().lost)
@@ -130,18 +130,18 @@ std::vector<stuck_step> watchdog::stuck_steps(const void* owner) {
 }
 
 std::size_t watchdog::lost_threads() {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   return the_watch().lost.size();
 }
 
 bool watchdog::is_exhausted() {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   return the_watch().is_exhausted;
 }
 
 void watchdog::give_back(const watched_thread& thread) {
   auto& w = the_watch();
-  std::unique_lock lock(w.mutex);
+  unique_lock lock(w.mutex);
   while (std::ranges::count(w.lost, &thread, &watch::lost_thread::thread) == 0) w.has_lost.wait(lock);
   const auto own = std::ranges::find(w.lost, &thread, &watch::lost_thread::thread);
   quarantine::note_return(own->names, own->identity);
@@ -150,37 +150,37 @@ void watchdog::give_back(const watched_thread& thread) {
 }
 
 void watchdog::add(watched_thread& thread) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   the_watch().threads.push_back({&thread});
 }
 
 void watchdog::remove(watched_thread& thread) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   the_watch().threads.remove_if([&](const auto& e) { return e.thread == &thread; });
 }
 
 void watchdog::add(worker_pool& pool) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   the_watch().pools.push_back(&pool);
 }
 
 void watchdog::remove(worker_pool& pool) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   std::erase(the_watch().pools, &pool);
 }
 
 void watchdog::add(loop_pool& pool) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   the_watch().loop_pools.push_back(&pool);
 }
 
 void watchdog::remove(loop_pool& pool) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   std::erase(the_watch().loop_pools, &pool);
 }
 
 void watchdog::forget_owner(const void* owner) {
-  const std::lock_guard lock(the_watch().mutex);
+  const lock_guard lock(the_watch().mutex);
   for (auto& l : the_watch().lost)
     if (l.owner == owner) l.owner = nullptr;
 }

@@ -24,14 +24,14 @@ constexpr int nice_of_slow = 10, nice_of_lost = 19;  // a tenth and a seventieth
 worker_pool::worker_pool(std::string name) : shared_(lanes_.emplace_back(std::move(name))) {}
 
 void worker_pool::add_group(const std::string& name) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   assert_that(workers_.empty(), "groups are added before a pool starts");
   lanes_.emplace_back(shared_.name + ":" + name);
 }
 
 void worker_pool::start(std::size_t workers) {
   watchdog::add(*this);
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   shared_.workers_wanted = workers;
   hire(shared_);
 }
@@ -39,31 +39,33 @@ void worker_pool::start(std::size_t workers) {
 void worker_pool::stop() {
   prepare_to_stop(this);
   await_jobs_of(this);
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   has_stopped_ = true;
   for (auto& l : lanes_)
     while (!l.sleepers.empty()) wake_one(l);
   lock.unlock();
   watchdog::remove(*this);
-  for (auto& w : workers_) w.thread.join();
-  workers_.clear();
+  lock.lock();
+  auto ending = std::exchange(workers_, {});
+  lock.unlock();
+  for (auto& w : ending) w.thread.join();
 }
 
 void worker_pool::prepare_to_stop(const void* owner) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   stopping_since_.try_emplace(owner, std::chrono::steady_clock::now());
 }
 
 std::chrono::steady_clock::duration worker_pool::stopping_time(const void* owner) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto since = stopping_since_.find(owner);
   return since == stopping_since_.end() ? std::chrono::seconds(0) : std::chrono::steady_clock::now() - since->second;
 }
 
 void worker_pool::await_jobs_of(const void* owner) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   ++awaiting_jobs_;
-  job_ended_.wait(lock, [&] { return has_stopped_ || !has_jobs_of(owner); });
+  job_ended_.wait(lock, [&]() REQUIRES(mutex_) { return has_stopped_ || !has_jobs_of(owner); });
   --awaiting_jobs_;
   stopping_since_.erase(owner);
   lock.unlock();
@@ -80,24 +82,24 @@ bool worker_pool::has_jobs_of(const void* owner) const {
 [[gnu::flatten]] void worker_pool::submit(job j) {
   const bool is_shared_worker = current != nullptr && current->pool == this && current->home == nullptr;
   if (is_shared_worker && !current->is_replaced.load(std::memory_order_relaxed) && current->next.load(std::memory_order_relaxed) == nullptr)
-    current->next.store(j, std::memory_order_release);
-  else
-    share(shared_, j, std::unique_lock(mutex_));
+    return current->next.store(j, std::memory_order_release);
+  unique_lock lock(mutex_);
+  share(shared_, j, lock);
 }
 
 // The worker is notified without the lock, or it would wake only to wait for it. It may have ended by then.
-void worker_pool::share(lane& to, job j, std::unique_lock<std::mutex> lock) {
+void worker_pool::share(lane& to, job j, unique_lock& lock) {
   to.queue.push_back(j);
   if (&to != &shared_) {
     to.queued_at.push_back(std::chrono::steady_clock::now());
-    return wake_one(to);
+    wake_one(to);
   }
-  if (to.sleepers.empty()) return;
+  if (&to != &shared_ || to.sleepers.empty()) return lock.unlock(mutex_);
   auto* const sleeper = to.sleepers.back();
   to.sleepers.pop_back();
   sleeper->is_called = true;
   const auto wakes = sleeper->wakes;
-  lock.unlock();
+  lock.unlock(mutex_);
   wakes->notify_one();
 }
 
@@ -122,12 +124,12 @@ void worker_pool::work(worker& w) {
     current = nullptr;
     return;
   }
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   w.has_ended = true;
 }
 
 [[gnu::flatten]] void worker_pool::run_jobs(worker& w, watched_thread& watched) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   w.watched = &watched;
   while (auto* const j = take(w, lock)) {
     lock.unlock();
@@ -135,13 +137,13 @@ void worker_pool::work(worker& w) {
     w.has_worked = false;
     const bool runs_again = run(j);
     if (runs_again) {
-      std::unique_lock again(mutex_);
+      unique_lock again(mutex_);
       if (auto* const woken = w.next.exchange(nullptr)) {
         shared_.queue.push_back(woken);
         wake_one(shared_);
       }
       auto& own = lanes_[w.group];
-      share(own.is_isolated ? own : shared_, j, std::move(again));
+      share(own.is_isolated ? own : shared_, j, again);
     }
     lock.lock();
   }
@@ -149,7 +151,7 @@ void worker_pool::work(worker& w) {
 }
 
 // Null: the worker ends.
-worker_pool::job worker_pool::take(worker& w, std::unique_lock<std::mutex>& lock) {
+worker_pool::job worker_pool::take(worker& w, unique_lock& lock) {
   auto& own = lane_of(w);
   if (awaiting_jobs_ > 0) job_ended_.notify_all();
   if (auto* const next = w.next.exchange(nullptr, std::memory_order_relaxed)) {
@@ -183,19 +185,19 @@ worker_pool::job worker_pool::begin(worker& w, job j) const noexcept {
 }
 
 bool worker_pool::runs_only_caller() const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   return shared_.queue.empty() && shared_.sleepers.size() + 1 >= shared_.workers;
 }
 
 worker_pool::backlog worker_pool::backlog_of(group_id group) const {
   if (isolated_.load(std::memory_order_relaxed) == 0) return {};
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto& own = lanes_[group];
   return own.queue.empty() ? backlog{} : backlog{own.queue.size(), std::chrono::steady_clock::now() - own.queued_at.front()};
 }
 
 void worker_pool::supervise() {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (has_stopped_) return;
   const auto now = std::chrono::steady_clock::now();
   for (auto& l : lanes_) l.spinning = 0;
@@ -257,7 +259,7 @@ void worker_pool::hire(lane& in) {
 
 void worker_pool::replace(const watched_thread& lost, const std::string& report) {
   lost.demote(nice_of_lost);
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const auto at = std::ranges::find(workers_, &lost, &worker::watched);
   if (!at->is_replaced) set_aside(*at);
   lock.unlock();

@@ -17,10 +17,11 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::process {
 
@@ -122,29 +123,30 @@ class worker_pool {
     std::thread thread;
   };
 
-  bool may_continue_slowly(worker& w, group_id group) const noexcept;
+  // Reads `lanes_` without the lock: no lane is added after start(), and `is_isolated` is atomic.
+  bool may_continue_slowly(worker& w, group_id group) const noexcept NO_THREAD_SAFETY_ANALYSIS;
   void work(worker& w);
   void run_jobs(worker& w, watched_thread& watched);
-  job take(worker& w, std::unique_lock<std::mutex>& lock);
-  void supervise(worker& w, std::chrono::steady_clock::time_point now);
-  void share(lane& to, job j, std::unique_lock<std::mutex> lock);
-  void wake_one(lane& in);
-  void set_aside(worker& w);
-  void hire(lane& in);
+  job take(worker& w, unique_lock& lock) REQUIRES(mutex_);
+  void supervise(worker& w, std::chrono::steady_clock::time_point now) REQUIRES(mutex_);
+  void share(lane& to, job j, unique_lock& lock) RELEASE(mutex_);
+  void wake_one(lane& in) REQUIRES(mutex_);
+  void set_aside(worker& w) REQUIRES(mutex_);
+  void hire(lane& in) REQUIRES(mutex_);
   lane& lane_of(const worker& w) noexcept { return w.home != nullptr ? *w.home : shared_; }
-  job begin(worker& w, job j) const noexcept;
-  bool has_jobs_of(const void* owner) const;
+  job begin(worker& w, job j) const noexcept REQUIRES(mutex_);
+  bool has_jobs_of(const void* owner) const REQUIRES(mutex_);
 
   static constinit inline thread_local worker* current = nullptr;
 
-  mutable std::mutex mutex_;
-  std::deque<lane> lanes_;  // by group; the first is the shared one
+  mutable mutex mutex_;
+  std::deque<lane> lanes_ GUARDED_BY(mutex_);  // by group; the first is the shared one
   lane& shared_;
-  std::list<worker> workers_;
+  std::list<worker> workers_ GUARDED_BY(mutex_);
   std::condition_variable job_ended_;
-  std::size_t awaiting_jobs_ = 0;                                                // threads
-  std::map<const void*, std::chrono::steady_clock::time_point> stopping_since_;  // by owner
-  bool has_stopped_ = false;
+  std::size_t awaiting_jobs_ GUARDED_BY(mutex_) = 0;                                                // threads
+  std::map<const void*, std::chrono::steady_clock::time_point> stopping_since_ GUARDED_BY(mutex_);  // by owner
+  bool has_stopped_ GUARDED_BY(mutex_) = false;
   std::atomic<std::size_t> isolated_{0};  // groups
 };
 

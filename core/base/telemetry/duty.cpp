@@ -11,23 +11,23 @@ namespace crema::telemetry {
 using std::chrono::milliseconds;
 
 void duty_progress::succeed(const std::string& name, std::int64_t until_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   entries_[name] = {until_ms, {}, false};
 }
 
 void duty_progress::fail(const std::string& name, std::string error) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   entries_[name].error = std::move(error);
 }
 
 void duty_progress::give_up(const std::string& name, std::string error) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   auto& e = entries_[name];
   e = {e.until_ms, std::move(error), true};
 }
 
 duty duty_progress::report(const std::string& name, std::int64_t now_ms, milliseconds age_max) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto found = entries_.find(name);
   const auto e = found == entries_.end() ? entry{} : found->second;
   auto d = duty_with_age(name, milliseconds(now_ms - e.until_ms.value_or(began_ms_)), age_max, e.error);

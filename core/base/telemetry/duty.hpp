@@ -6,10 +6,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::telemetry {
 
@@ -56,8 +57,8 @@ class duty_progress {
   };
 
   const std::int64_t began_ms_;
-  mutable std::mutex mutex_;
-  std::map<std::string, entry> entries_;
+  mutable mutex mutex_;
+  std::map<std::string, entry> entries_ GUARDED_BY(mutex_);
 };
 
 /// Keeps the metric crema_duty_deadline_seconds, and logs when a duty begins or ceases to be overdue. One thread at a time.

@@ -12,11 +12,11 @@
 #include <ctime>
 #include <fstream>
 #include <memory>
-#include <mutex>
 #include <stdexcept>
 #include <utility>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log_queue.hpp"
 #include "core/base/text/text.hpp"
 
@@ -48,12 +48,12 @@ std::atomic<logging*> active{nullptr};
 std::atomic<level> threshold{level::warn};
 std::atomic<bool> stderr_muted{false};
 
+mutex start_lock;
 // Keeps the current logging and the one before: a thread that read `active` just before stop_logging may still be using it.
-std::vector<std::unique_ptr<logging>>& all_started() {
+std::vector<std::unique_ptr<logging>>& all_started() REQUIRES(start_lock) {
   static std::vector<std::unique_ptr<logging>> list;
   return list;
 }
-std::mutex start_lock;
 
 spdlog::level::level_enum to_spdlog(level l) {
   switch (l) {
@@ -152,7 +152,7 @@ void write_everywhere(const logging& on, level l, std::string_view message, cons
 }
 
 // For a standard error that is no terminal. spdlog's own sinks make a system call for each line.
-class gathering_stderr_sink final : public spdlog::sinks::base_sink<std::mutex> {
+class gathering_stderr_sink final : public spdlog::sinks::base_sink<mutex> {
   void sink_it_(const spdlog::details::log_msg& line) override {
     spdlog::memory_buf_t text;
     formatter_->format(line, text);
@@ -244,7 +244,7 @@ void redact_notifications_in(std::fstream& file, const std::function<bool(std::s
 
 void start_logging(const log_settings& settings) {
   stop_logging();
-  const std::lock_guard lock(start_lock);
+  const lock_guard lock(start_lock);
   auto on = std::make_unique<logging>();
   try {
     const bool terminal = ::isatty(STDERR_FILENO) != 0;
@@ -266,7 +266,7 @@ void start_logging(const log_settings& settings) {
 }
 
 void stop_logging() {
-  const std::lock_guard lock(start_lock);
+  const lock_guard lock(start_lock);
   auto* on = active.exchange(nullptr);
   if (on == nullptr) return;
   threshold.store(level::warn);

@@ -93,7 +93,7 @@ log_queue::log_queue(std::size_t lines_max, std::chrono::milliseconds gather, st
 
 void log_queue::stop() {
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     ending_ = true;
   }
   wake_.notify_one();
@@ -113,7 +113,7 @@ void log_queue::add_durable(const spdlog::sink_ptr& to, log_file* file, const sp
 bool log_queue::put(spdlog::sinks::sink* to, const spdlog::details::log_msg& line, lasting* awaited) {
   bool wake = false;
   {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (ending_ || waiting_.lines.size() >= lines_max_) return false;
     const bool hurry = line.level >= spdlog::level::warn || waiting_.lines.size() == lines_max_ / 2;
     wake = waiting_.lines.empty() || (hurry && !urgent_);
@@ -131,10 +131,10 @@ void log_queue::run() {
   constexpr std::size_t dirty_bytes_max = 512U << 10U;
   std::size_t dirty_bytes = 0;
   round taken;
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   while (!ending_ || !waiting_.lines.empty()) {
-    wake_.wait(lock, [this] { return ending_ || !waiting_.lines.empty(); });
-    wake_.wait_for(lock, gather_, [this] { return ending_ || urgent_; });
+    wake_.wait(lock, [this]() REQUIRES(mutex_) { return ending_ || !waiting_.lines.empty(); });
+    wake_.wait_for(lock, gather_, [this]() REQUIRES(mutex_) { return ending_ || urgent_; });
     urgent_ = false;
     std::swap(taken, waiting_);
     lock.unlock();

@@ -14,11 +14,11 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log_spdlog.hpp"
 
 namespace crema::telemetry {
@@ -94,10 +94,10 @@ class log_queue {
   const std::size_t lines_max_;
   const std::chrono::milliseconds gather_;
   const std::function<void()> write_back_;
-  std::mutex mutex_;
+  mutex mutex_;
   std::condition_variable wake_;
-  round waiting_;
-  bool urgent_ = false, ending_ = false;
+  round waiting_ GUARDED_BY(mutex_);
+  bool urgent_ GUARDED_BY(mutex_) = false, ending_ GUARDED_BY(mutex_) = false;
   std::atomic<std::uint64_t> dropped_{0};
   std::thread thread_;
 };

@@ -8,9 +8,10 @@
 #include <prometheus/text_serializer.h>
 
 #include <map>
-#include <mutex>
 #include <sstream>
 #include <utility>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::telemetry {
 
@@ -53,15 +54,15 @@ void histogram::observe(double v) const noexcept {
 struct metrics::impl {
   prometheus::Registry registry;
 
-  std::mutex families_lock;
-  families<prometheus::Counter> counters;
-  families<prometheus::Gauge> gauges;
-  families<prometheus::Histogram> histograms;
-  std::map<const prometheus::Gauge*, std::size_t> scoped_handles;  // how many each series has
+  mutex families_lock;
+  families<prometheus::Counter> counters GUARDED_BY(families_lock);
+  families<prometheus::Gauge> gauges GUARDED_BY(families_lock);
+  families<prometheus::Histogram> histograms GUARDED_BY(families_lock);
+  std::map<const prometheus::Gauge*, std::size_t> scoped_handles GUARDED_BY(families_lock);  // how many each series has
 
-  std::mutex refreshes_lock;
-  std::map<int, std::function<void()>> refreshes;
-  int next_refresh = 1;
+  mutex refreshes_lock;
+  std::map<int, std::function<void()>> refreshes GUARDED_BY(refreshes_lock);
+  int next_refresh GUARDED_BY(refreshes_lock) = 1;
 
   // The first help text of a name stays: Prometheus allows one, and a second family of the same name would be invalid text.
   template <class T, class Builder>
@@ -73,7 +74,7 @@ struct metrics::impl {
 
   std::vector<prometheus::MetricFamily> collect() {
     {
-      const std::lock_guard lock(refreshes_lock);
+      const lock_guard lock(refreshes_lock);
       for (const auto& [id, refresh] : refreshes) refresh();
     }
     return registry.Collect();
@@ -84,14 +85,14 @@ metrics::metrics() : impl_(std::make_shared<impl>()) {}
 metrics::metrics(const metrics& whole, labels always) : impl_(whole.impl_), always_(std::move(always)) {}
 
 counter metrics::make_counter(const std::string& name, const std::string& help, const labels& l) {
-  const std::lock_guard lock(impl_->families_lock);
+  const lock_guard lock(impl_->families_lock);
   counter handle;
   handle.impl_ = &impl_->family(impl_->counters, prometheus::BuildCounter(), name, help).Add(to_labels(l, always_));
   return handle;
 }
 
 gauge metrics::make_gauge(const std::string& name, const std::string& help, const labels& l) {
-  const std::lock_guard lock(impl_->families_lock);
+  const lock_guard lock(impl_->families_lock);
   gauge handle;
   handle.impl_ = &impl_->family(impl_->gauges, prometheus::BuildGauge(), name, help).Add(to_labels(l, always_));
   return handle;
@@ -99,7 +100,7 @@ gauge metrics::make_gauge(const std::string& name, const std::string& help, cons
 
 std::shared_ptr<const gauge> metrics::make_scoped_gauge(const std::string& name, const std::string& help, const labels& l) {
   auto handle = std::make_unique<gauge>();
-  std::unique_lock lock(impl_->families_lock);
+  unique_lock lock(impl_->families_lock);
   auto* const family = &impl_->family(impl_->gauges, prometheus::BuildGauge(), name, help);
   auto* const series = &family->Add(to_labels(l, always_));
   ++impl_->scoped_handles[series];
@@ -110,7 +111,7 @@ std::shared_ptr<const gauge> metrics::make_scoped_gauge(const std::string& name,
     delete last;
     const auto all = owner.lock();
     if (!all) return;
-    const std::lock_guard removing(all->families_lock);
+    const lock_guard removing(all->families_lock);
     if (--all->scoped_handles[series] > 0) return;
     all->scoped_handles.erase(series);
     family->Remove(series);
@@ -119,20 +120,20 @@ std::shared_ptr<const gauge> metrics::make_scoped_gauge(const std::string& name,
 }
 
 histogram metrics::make_histogram(const std::string& name, const std::string& help, const std::vector<double>& bounds, const labels& l) {
-  const std::lock_guard lock(impl_->families_lock);
+  const lock_guard lock(impl_->families_lock);
   histogram handle;
   handle.impl_ = &impl_->family(impl_->histograms, prometheus::BuildHistogram(), name, help).Add(to_labels(l, always_), bounds);
   return handle;
 }
 
 int metrics::add_refresh(std::function<void()> refresh) {
-  const std::lock_guard lock(impl_->refreshes_lock);
+  const lock_guard lock(impl_->refreshes_lock);
   impl_->refreshes.emplace(impl_->next_refresh, std::move(refresh));
   return impl_->next_refresh++;
 }
 
 void metrics::remove_refresh(int id) {
-  const std::lock_guard lock(impl_->refreshes_lock);
+  const lock_guard lock(impl_->refreshes_lock);
   impl_->refreshes.erase(id);
 }
 

@@ -109,7 +109,7 @@ void time_series::add(const std::vector<reading>& all, const process_usage& proc
   at(p, series_id::memory_mb) = process.memory_bytes / 1e6;
   t.cpu_seconds = process.cpu_seconds;
 
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (!points_.empty()) {
     const auto passed_ms = std::max<std::int64_t>(1, now.steady_ms - at_.steady_ms);
     compare(t, before_, static_cast<double>(passed_ms) / 1000, p);
@@ -124,7 +124,7 @@ void time_series::add(const std::vector<reading>& all, const process_usage& proc
 }
 
 time_series::shown time_series::last(std::size_t points) const {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   const auto n = static_cast<std::ptrdiff_t>(std::min(points, points_.size()));
   return {at_.wall_ms, {points_.end() - n, points_.end()}};
 }

@@ -8,11 +8,11 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::telemetry {
@@ -84,10 +84,10 @@ class time_series {
   static void compare(const totals& now, const totals& before, double seconds, point& p);
 
   const std::string system_;
-  mutable std::mutex mutex_;
-  std::deque<point> points_;
-  totals before_;
-  moment at_;
+  mutable mutex mutex_;
+  std::deque<point> points_ GUARDED_BY(mutex_);
+  totals before_ GUARDED_BY(mutex_);
+  moment at_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::telemetry

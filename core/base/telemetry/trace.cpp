@@ -13,7 +13,7 @@ void trace_ring::record(span s, bool marked) {
   if (shard_spans_max_ == 0) return;
   s.start_us += settings_.wall_ahead_us;
   auto& to = shards_[shard_of(s.context.trace_id, s.failed || marked)];
-  const std::lock_guard lock(to.mutex);
+  const lock_guard lock(to.mutex);
   ++to.fresh;
   if (to.spans.size() < shard_spans_max_) {
     to.spans.push_back(std::move(s));
@@ -29,7 +29,7 @@ void trace_ring::record(span s, bool marked) {
 std::vector<span> trace_ring::recent(std::size_t limit, std::string_view trace_id) const {
   std::vector<span> found;
   for (const auto& s : shards_) {
-    const std::lock_guard lock(s.mutex);
+    const lock_guard lock(s.mutex);
     const auto size = s.spans.size(), newest = trace_id.empty() ? std::min(limit, size) : size;
     for (std::size_t i = 0; i < newest; ++i) found.push_back(s.spans[(s.next + size - 1 - i) % size]);
   }
@@ -44,7 +44,7 @@ std::vector<span> trace_ring::recent(std::size_t limit, std::string_view trace_i
 std::vector<span> trace_ring::find(const std::function<bool(const span&)>& matches) const {
   std::vector<span> found;
   for (auto s = shards_.rbegin(); s != shards_.rend(); ++s) {  // within one moment, a failure precedes the success that follows it
-    const std::lock_guard lock(s->mutex);
+    const lock_guard lock(s->mutex);
     for (std::size_t i = 0; i < s->spans.size(); ++i)
       if (const auto& one = s->spans[(s->next + i) % s->spans.size()]; matches(one)) found.push_back(one);
   }
@@ -59,23 +59,23 @@ span_excerpt trace_ring::excerpt(const span_query& wanted) const {
   });
   for (const auto& trace : wanted.traces) {  // after the spans, so that no eviction goes unnoticed
     const auto& s = shards_[shard_of(trace, true)];
-    const std::lock_guard lock(s.mutex);
+    const lock_guard lock(s.mutex);
     if (shard_spans_max_ == 0 || s.evicted_until_us)
       e.evicted_until_us[trace] = s.evicted_until_us.value_or(std::numeric_limits<std::int64_t>::max());
   }
-  const std::lock_guard lock(periods_mutex_);
+  const lock_guard lock(periods_mutex_);
   for (const auto& [number, period] : periods_) e.periods.push_back(period);
   return e;
 }
 
 std::uint64_t trace_ring::begin_period(std::uint16_t of_shard, std::uint64_t first_sequence, std::int64_t now_us) {
-  const std::lock_guard lock(periods_mutex_);
+  const lock_guard lock(periods_mutex_);
   periods_[++last_period_] = {.shard = of_shard, .first_sequence = first_sequence, .began_us = now_us + settings_.wall_ahead_us};
   return last_period_;
 }
 
 void trace_ring::end_period(std::uint64_t number, std::uint64_t end_sequence, std::int64_t now_us) {
-  const std::lock_guard lock(periods_mutex_);
+  const lock_guard lock(periods_mutex_);
   auto& ended = periods_.at(number);
   ended.end_sequence = end_sequence;
   ended.ended_us = now_us + settings_.wall_ahead_us;
@@ -86,7 +86,7 @@ void trace_ring::end_period(std::uint64_t number, std::uint64_t end_sequence, st
 trace_ring::taken trace_ring::take_new(std::size_t limit) {
   taken t;
   for (auto& s : shards_) {
-    const std::lock_guard lock(s.mutex);
+    const lock_guard lock(s.mutex);
     const auto size = s.spans.size();
     if (s.fresh > size) {
       t.lost += s.fresh - size;

@@ -13,12 +13,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/leader_period.hpp"
 #include "core/base/telemetry/trace_context.hpp"
 
@@ -81,11 +81,11 @@ class trace_ring {
  private:
   static constexpr std::size_t shards = 16, periods_max = 1024;
   struct shard {
-    mutable std::mutex mutex;
-    std::vector<span> spans;
-    std::size_t next = 0;                          ///< where the oldest is, once it is full
-    std::uint64_t fresh = 0;                       ///< not taken yet; more than it holds: lost
-    std::optional<std::int64_t> evicted_until_us;  ///< the latest end of an evicted span
+    mutable crema::mutex mutex;
+    std::vector<span> spans GUARDED_BY(mutex);
+    std::size_t next GUARDED_BY(mutex) = 0;                          ///< where the oldest is, once it is full
+    std::uint64_t fresh GUARDED_BY(mutex) = 0;                       ///< not taken yet; more than it holds: lost
+    std::optional<std::int64_t> evicted_until_us GUARDED_BY(mutex);  ///< the latest end of an evicted span
   };
   static std::size_t shard_of(const std::array<std::uint8_t, 16>& trace, bool of_failures) noexcept {
     return trace[15] % shards + (of_failures ? shards : 0);
@@ -94,9 +94,9 @@ class trace_ring {
   const trace_settings settings_;
   const std::size_t shard_spans_max_;
   std::array<shard, 2 * shards> shards_;
-  mutable std::mutex periods_mutex_;  // guards the next two
-  std::map<std::uint64_t, leader_period> periods_;
-  std::uint64_t last_period_ = 0;
+  mutable mutex periods_mutex_;
+  std::map<std::uint64_t, leader_period> periods_ GUARDED_BY(periods_mutex_);
+  std::uint64_t last_period_ GUARDED_BY(periods_mutex_) = 0;
 };
 
 }  // namespace crema::telemetry

@@ -3,7 +3,7 @@
 namespace crema::tls {
 
 void certificate_expiries::set(const std::string& source, std::optional<std::int64_t> expires_ms) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (!expires_ms) return (void)by_source_.erase(source);
   auto& e = by_source_[source];
   if (!e.gauge)
@@ -15,7 +15,7 @@ void certificate_expiries::set(const std::string& source, std::optional<std::int
 
 std::vector<std::string> certificate_expiries::warnings(std::int64_t now_ms) const {
   std::vector<std::string> all;
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   for (const auto& [source, e] : by_source_) {
     const auto left = std::chrono::ceil<std::chrono::days>(std::chrono::milliseconds(e.at_ms - now_ms));
     if (left > warning_period) continue;

@@ -4,11 +4,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::tls {
@@ -33,8 +33,8 @@ class certificate_expiries {
   };
 
   telemetry::metrics metrics_;
-  mutable std::mutex mutex_;
-  std::map<std::string, expiry> by_source_;
+  mutable mutex mutex_;
+  std::map<std::string, expiry> by_source_ GUARDED_BY(mutex_);
 };
 
 }  // namespace crema::tls

@@ -60,7 +60,7 @@ void replay::flush() {
   committer_.wait();
   std::swap(open_, committing_);
   committer_.post([this] {
-    const std::lock_guard lock(writing_);
+    const lock_guard lock(writing_);
     journal_.write(committing_.items);
   });
   open_.items.clear();

@@ -1,11 +1,11 @@
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/layout/used_numbers.hpp"
 #include "storage/maintenance/view_writer.hpp"
 
@@ -53,7 +53,7 @@ class replay {
   std::vector<used_numbers> used_;  // by context
   record_batch taken_;              // this and end_ belong to the calling thread
   std::uint64_t end_ = journal_.next_sequence();
-  std::mutex writing_;
+  mutex writing_;
   std::optional<view_writer> views_;
   pipeline_stage committer_, deriver_;
 };

@@ -99,44 +99,44 @@ fault_plan::fault_plan(std::uint64_t seed, sleeper sleep) : random_(seed), sleep
 }
 
 void fault_plan::fail_nth(std::optional<write_operation> op, std::uint64_t nth, storage_errc code, failed_commit after) {
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   faults_.push_back({op, nth, code, after});
 }
 
 void fault_plan::fail_all(storage_errc code) {
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   all_ = code;
 }
 
 void fault_plan::advise(commit_fault_hook ask) {
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   ask_ = std::move(ask);
 }
 
 void fault_plan::on_torn(std::function<void()> die) {
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   die_ = std::move(die);
 }
 
 void fault_plan::clear() {
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   faults_.clear();
   all_.reset();
   room_ = true;
 }
 
 std::uint64_t fault_plan::operations() const {
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0});
 }
 
 std::uint64_t fault_plan::operations(write_operation op) const {
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   return counts_[static_cast<std::size_t>(op)];
 }
 
 fault_plan::verdict fault_plan::next(write_operation op) {
-  std::unique_lock guard(mutex_);
+  unique_lock guard(mutex_);
   ++counts_[static_cast<std::size_t>(op)];
   auto v = fire_fault(op);
   if (op != write_operation::commit) return v;

@@ -12,11 +12,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <random>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/faulty/commit_fault.hpp"
 #include "storage/store.hpp"
 
@@ -69,16 +69,16 @@ class fault_plan {
     failed_commit after;
   };
 
-  verdict fire_fault(write_operation op);
+  verdict fire_fault(write_operation op) REQUIRES(mutex_);
 
-  mutable std::mutex mutex_;
-  std::mt19937_64 random_;
+  mutable mutex mutex_;
+  std::mt19937_64 random_ GUARDED_BY(mutex_);
   sleeper sleep_;
-  std::vector<fault> faults_;
-  std::optional<storage_errc> all_;
-  std::array<std::uint64_t, 3> counts_{};
-  commit_fault_hook ask_;
-  std::function<void()> die_;
+  std::vector<fault> faults_ GUARDED_BY(mutex_);
+  std::optional<storage_errc> all_ GUARDED_BY(mutex_);
+  std::array<std::uint64_t, 3> counts_ GUARDED_BY(mutex_){};
+  commit_fault_hook ask_ GUARDED_BY(mutex_);
+  std::function<void()> die_ GUARDED_BY(mutex_);
   std::atomic<bool> room_{true};
 };
 

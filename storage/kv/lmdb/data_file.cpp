@@ -321,7 +321,7 @@ preallocation::~preallocation() {
 
 void preallocation::look(std::uint64_t used_bytes) noexcept try {
   if (!is_enabled_) return;
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   const auto wanted = std::min(used_bytes + limits_.step_bytes, limits_.file_bytes_max);
   const auto from = std::max(used_bytes, end_.load());
   if (bytes_ahead(used_bytes) >= limits_.step_bytes / 2 || wanted <= from) {

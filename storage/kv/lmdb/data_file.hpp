@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <stop_token>
@@ -17,6 +16,7 @@
 #include <string_view>
 
 #include "core/base/process/c_deleter.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/store.hpp"
 
@@ -146,7 +146,7 @@ class preallocation {
   const int file_;
   const limits limits_;
   const bool is_enabled_;              // there is a step, and the file system can reserve
-  std::mutex mutex_;                   // serializes look()
+  mutex mutex_;                        // serializes look()
   std::atomic<std::uint64_t> end_{0};  // of the blocks reserved, from the file's beginning
   std::atomic<bool> has_capacity_{true};
 };

@@ -283,7 +283,7 @@ void environment::accept() {
 MDB_txn* environment::acquire_reader() {
   MDB_txn* reader = nullptr;
   {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     if (!idle_.empty()) {
       reader = idle_.back();
       idle_.pop_back();
@@ -291,7 +291,7 @@ MDB_txn* environment::acquire_reader() {
   }
   if (reader == nullptr) {
     check(mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &reader), "take a snapshot");
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     idle_.reserve(++readers_made_);
   } else if (const int rc = mdb_txn_renew(reader); rc != 0) {
     mdb_txn_abort(reader);
@@ -302,7 +302,7 @@ MDB_txn* environment::acquire_reader() {
 
 void environment::release_reader(MDB_txn* reader) noexcept {
   mdb_txn_reset(reader);  // keeps its slot in the reader table, releases the state it saw
-  const std::lock_guard guard(mutex_);
+  const lock_guard guard(mutex_);
   idle_.push_back(reader);  // cannot allocate: there is room for every reader made
 }
 
@@ -362,7 +362,7 @@ bool environment::has_ended() const noexcept {
 
 // After the first commit the store may hold acknowledged data, so it must never be recreated.
 void environment::mark_verified() try {
-  const std::lock_guard guard(marker_mutex_);
+  const lock_guard guard(marker_mutex_);
   if (noted_whole_) return;
   write_contents(directory_, {false, directory_state::whole, {}});
   noted_whole_ = true;

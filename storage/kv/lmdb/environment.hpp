@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -18,6 +17,7 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/lmdb/data_file.hpp"
@@ -93,9 +93,9 @@ class environment {
   MDB_dbi list_of_tables_ = 0;
   std::array<MDB_dbi, table_count> tables_{};
 
-  std::mutex mutex_;  // guards the two below
-  std::vector<MDB_txn*> idle_;
-  std::size_t readers_made_ = 0;
+  mutex mutex_;
+  std::vector<MDB_txn*> idle_ GUARDED_BY(mutex_);
+  std::size_t readers_made_ GUARDED_BY(mutex_) = 0;
 
   std::atomic<std::thread::id> writing_{};  // the thread that has a write transaction open
   std::atomic<bool> broken_ = false;        // a write or a sync failed: what is on disk is not known until it is opened again
@@ -103,7 +103,7 @@ class environment {
   std::atomic<bool> in_doubt_ = false;  // the data may be inconsistent: no writes before accept()
   std::atomic<bool> marked_open_ = false;
 
-  std::mutex marker_mutex_;  // serializes marking the directory as complete
+  mutex marker_mutex_;  // serializes marking the directory as complete
   std::atomic<bool> noted_whole_ = false;
 };
 

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/lmdb/data_file.hpp"
 #include "storage/kv/lmdb/environment.hpp"
 #include "storage/kv/lmdb/page_check.hpp"
@@ -340,7 +341,7 @@ class lmdb_store final : public store {
 
  private:
   std::shared_ptr<environment> env() const {
-    const std::lock_guard lock(env_mutex_);
+    const lock_guard lock(env_mutex_);
     return env_;
   }
 
@@ -355,7 +356,7 @@ class lmdb_store final : public store {
     copy_some(*copier);
     copier.reset();
     auto next = old.replace_by(successor_);
-    const std::lock_guard lock(env_mutex_);
+    const lock_guard lock(env_mutex_);
     env_ = std::move(next);
   }
 
@@ -375,8 +376,8 @@ class lmdb_store final : public store {
   }
 
   const std::filesystem::path successor_;
-  mutable std::mutex env_mutex_;  // held only to copy the pointer
-  std::shared_ptr<environment> env_;
+  mutable mutex env_mutex_;  // held only to copy the pointer
+  std::shared_ptr<environment> env_ GUARDED_BY(env_mutex_);
   std::recursive_mutex writing_;         // held by a transaction; begin_write() refuses a thread's second one
   std::optional<std::string> uncopied_;  // during a rewrite: the changes since its last step. Under writing_
 };

@@ -179,18 +179,30 @@ class checker {
   // Reads a page that must not have been visited yet. Returns false after reporting an error.
   bool take_page(walk& w, std::uint64_t page, std::uint16_t kind, std::string& into) {
     if (!claim(w, page)) return false;
-    if (!read_file(file_.get(), page * meta_.page_bytes, meta_.page_bytes, into))
-      return fault(w, page, "cannot be read from the disk"), false;
-    if (!is_page(into, page, kind))
-      return fault(w, page, "is not the page that the tree refers to: it was overwritten, or never written"), false;
+    if (!read_file(file_.get(), page * meta_.page_bytes, meta_.page_bytes, into)) {
+      fault(w, page, "cannot be read from the disk");
+      return false;
+    }
+    if (!is_page(into, page, kind)) {
+      fault(w, page, "is not the page that the tree refers to: it was overwritten, or never written");
+      return false;
+    }
     if (number_at<std::uint16_t>(into, 10) != kind) report_.is_only_readable = true;
     return true;
   }
   bool claim(walk& w, std::uint64_t page) {
-    if (page < 2 || page > meta_.last_page)
-      return fault(w, page, "is out of range: the store has " + std::to_string(meta_.last_page + 1)), false;
-    if (page >= used_.size()) return fault(w, page, "is beyond the end of the file, which was truncated"), false;
-    if (used_[page]) return fault(w, page, "is in use twice"), false;
+    if (page < 2 || page > meta_.last_page) {
+      fault(w, page, "is out of range: the store has " + std::to_string(meta_.last_page + 1));
+      return false;
+    }
+    if (page >= used_.size()) {
+      fault(w, page, "is beyond the end of the file, which was truncated");
+      return false;
+    }
+    if (used_[page]) {
+      fault(w, page, "is in use twice");
+      return false;
+    }
     return used_[page] = true;
   }
 
@@ -260,12 +272,17 @@ class checker {
     std::string head;
     if (!take_page(w, first, overflow_page, head)) return false;
     const std::uint64_t has = number_at<std::uint32_t>(head, 12);
-    if (has < needed) return fault(w, first, "has fewer overflow pages than its value needs"), false;
+    if (has < needed) {
+      fault(w, first, "has fewer overflow pages than its value needs");
+      return false;
+    }
     w.found.overflow_pages += has;
     for (std::uint64_t i = 1; i < has; ++i) {
       if (!claim(w, first + i)) return false;
-      if (!read_file(file_.get(), (first + i) * meta_.page_bytes, meta_.page_bytes, head))
-        return fault(w, first + i, "cannot be read from the disk"), false;
+      if (!read_file(file_.get(), (first + i) * meta_.page_bytes, meta_.page_bytes, head)) {
+        fault(w, first + i, "cannot be read from the disk");
+        return false;
+      }
     }
     return true;
   }
@@ -325,9 +342,15 @@ class checker {
     }
   }
   bool take_free(walk& w, std::uint64_t page) {
-    if (page < 2 || page > meta_.last_page) return fault(w, page, "cannot be free: there is no such page"), false;
+    if (page < 2 || page > meta_.last_page) {
+      fault(w, page, "cannot be free: there is no such page");
+      return false;
+    }
     if (page >= used_.size()) return true;  // it was never written
-    if (used_[page]) return fault(w, page, "is in use, or free twice"), false;
+    if (used_[page]) {
+      fault(w, page, "is in use, or free twice");
+      return false;
+    }
     return used_[page] = true;
   }
 
@@ -374,9 +397,14 @@ class table_scrub {
 
   // Returns the node count, or reports a damaged page and returns nullopt.
   std::optional<std::size_t> read_page(std::uint64_t page, std::uint16_t kind, std::string& into) {
-    if (!read_file(pages_.file, page * pages_.page_bytes, pages_.page_bytes, into))
-      return damaged(number(page), "it cannot be read from the disk"), std::nullopt;
-    if (!is_page(into, page, kind)) return damaged(number(page), "it was overwritten, or never written"), std::nullopt;
+    if (!read_file(pages_.file, page * pages_.page_bytes, pages_.page_bytes, into)) {
+      damaged(number(page), "it cannot be read from the disk");
+      return std::nullopt;
+    }
+    if (!is_page(into, page, kind)) {
+      damaged(number(page), "it was overwritten, or never written");
+      return std::nullopt;
+    }
     const auto count = nodes_of(into);
     if (!count) damaged(number(page), "its header is invalid");
     return count;
@@ -392,7 +420,10 @@ class table_scrub {
     for (std::size_t i = 0; i < *count; ++i) {
       const auto n = node_at(bytes, i, false);
       const bool fits = n && (i == 0 || (keys.has(n->key) && (i == 1 || below.back().key < n->key)));  // the first one's key says nothing
-      if (!fits) return damaged(number(page), "its keys are damaged or out of order"), std::nullopt;
+      if (!fits) {
+        damaged(number(page), "its keys are damaged or out of order");
+        return std::nullopt;
+      }
       below.push_back(*n);
     }
     const auto behind = std::upper_bound(below.begin() + 1, below.end(), key, [](std::string_view k, const node& n) { return k < n.key; });
@@ -433,8 +464,10 @@ class table_scrub {
     const auto page = number_at<std::uint64_t>(n.data, 0), at = page * pages_.page_bytes;
     if (!read_file(pages_.file, at, header_bytes, into) || !is_page(into, page, overflow_page) ||
         number_at<std::uint32_t>(into, 12) < pages_for(n.data_size, pages_.page_bytes) ||
-        !read_file(pages_.file, at, header_bytes + n.data_size, into))
-      return damaged(number(page), "it and the following pages are not valid overflow pages"), false;
+        !read_file(pages_.file, at, header_bytes + n.data_size, into)) {
+      damaged(number(page), "it and the following pages are not valid overflow pages");
+      return false;
+    }
     found_.bytes += n.data_size;
     return true;
   }

@@ -24,7 +24,7 @@ shared_log::~shared_log() {
 }
 
 std::shared_ptr<write_ahead_log> shared_log::segments() const {
-  const std::lock_guard lock(writing_);
+  const lock_guard lock(writing_);
   assert_that(log_ != nullptr, "segments are used only after a stream was resumed or added");
   return log_;
 }
@@ -41,14 +41,14 @@ bool shared_log::open() {
 
 std::optional<stream_contents> shared_log::resume(stream_id stream, std::uint64_t applied) {
   sync();
-  const std::lock_guard lock(writing_);
+  const lock_guard lock(writing_);
   auto found = open() && stream.log == id_ ? log_->contents_of(stream.number, applied) : std::nullopt;
   if (found) claimed_.insert(stream.number);
   return found;
 }
 
 stream_id shared_log::add_stream(std::uint64_t applied, const stream_contents& first) {
-  std::unique_lock lock(writing_);
+  unique_lock lock(writing_);
   if (!open()) {
     make_log(directory_, id_, options_);
     open();
@@ -66,15 +66,15 @@ stream_id shared_log::add_stream(std::uint64_t applied, const stream_contents& f
 }
 
 void shared_log::purge_unclaimed() {
-  std::unique_lock lock(writing_);
+  unique_lock lock(writing_);
   auto left = log_ ? log_->streams() : std::vector<std::uint16_t>();
-  std::erase_if(left, [this](std::uint16_t stream) { return claimed_.contains(stream); });
+  std::erase_if(left, [this](std::uint16_t stream) REQUIRES(writing_) { return claimed_.contains(stream); });
   lock.unlock();
   for (const auto stream : left) purge_stream(stream);
 }
 
 void shared_log::discard(const std::filesystem::path& log_directory) {
-  const std::lock_guard lock(writing_);
+  const lock_guard lock(writing_);
   if (!std::filesystem::exists(log_directory) || (log_ && std::filesystem::equivalent(log_directory, directory_))) return;
   std::filesystem::remove_all(log_directory);
   sync_path(log_directory.parent_path());
@@ -89,7 +89,7 @@ void shared_log::end_stream(std::uint16_t stream) {
 void shared_log::purge_stream(std::uint16_t stream) {
   sync();
   segments()->release(stream, ~std::uint64_t{0});
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   purges_[stream] = 0;
   if (loop_) loop_->wake();
 }
@@ -99,26 +99,29 @@ shared_log::ticket shared_log::append(const log_entry& entry) {
 }
 
 shared_log::ticket shared_log::append_owned(owned_entry entry) {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   queued_.push_back(std::move(entry));
   return ++last_;
 }
 
 bool shared_log::is_durable(ticket upto, const waker& wake) {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   assert_that(upto <= last_, "only a queued entry is awaited");
   if (upto <= durable_) return true;
   if (failure_) std::rethrow_exception(failure_);
   if (loop_) waiting_.emplace_back(upto, wake);
   lock.unlock();
-  if (loop_) return loop_->wake(), false;
+  if (loop_) {
+    loop_->wake();
+    return false;
+  }
   sync();
   while (write_queued() || finish_purges()) {}
   return true;
 }
 
 void shared_log::sync() {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (failure_) std::rethrow_exception(failure_);
   if (durable_ == last_) return;
   lock.unlock();
@@ -128,8 +131,8 @@ void shared_log::sync() {
 
 // Returns whether it has compacted the log. Copies go first: a queued entry may replace their originals.
 bool shared_log::write_queued() {
-  std::unique_lock writing(writing_);
-  std::unique_lock lock(mutex_);
+  unique_lock writing(writing_);
+  unique_lock lock(mutex_);
   const auto entries = std::exchange(queued_, {});
   const auto upto = last_;
   auto failure = failure_;
@@ -161,7 +164,7 @@ bool shared_log::write_queued() {
 
 // Returns whether one has begun or ended. One that fails is tried again with the next entry.
 bool shared_log::finish_purges() try {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   if (purges_.empty()) return false;
   const auto [stream, purge] = *purges_.begin();
   lock.unlock();
@@ -183,7 +186,7 @@ bool shared_log::finish_purges() try {
 }
 
 process::instant shared_log::step() try {
-  std::unique_lock lock(mutex_);
+  unique_lock lock(mutex_);
   const bool has_entries = durable_ != last_;
   lock.unlock();
   bool has_more = false;

@@ -17,12 +17,12 @@
 #include <filesystem>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <vector>
 
 #include "core/base/process/event_loop.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
 #include "storage/store.hpp"
 
@@ -69,7 +69,7 @@ class shared_log {
   bool is_durable(ticket upto, const waker& wake);
 
  private:
-  bool open();
+  bool open() REQUIRES(writing_);
   process::instant step();
   bool write_queued();
   bool finish_purges();
@@ -78,17 +78,17 @@ class shared_log {
   const sync_runner run_sync_;
   log_options options_;
 
-  mutable std::mutex writing_;  // guards the next three, and the writing side of the log
-  std::uint64_t id_;
-  std::shared_ptr<write_ahead_log> log_;
-  std::set<std::uint16_t> claimed_;
+  mutable mutex writing_;  // also guards the writing side of the log
+  std::uint64_t id_ GUARDED_BY(writing_);
+  std::shared_ptr<write_ahead_log> log_ GUARDED_BY(writing_);
+  std::set<std::uint16_t> claimed_ GUARDED_BY(writing_);
 
-  std::mutex mutex_;  // guards the rest; no callbacks under it
-  std::vector<owned_entry> queued_;
-  ticket last_ = 0, durable_ = 0;
-  std::vector<std::pair<ticket, waker>> waiting_;
-  std::map<std::uint16_t, std::uint64_t> purges_;  // by stream; 0: not begun
-  std::exception_ptr failure_;
+  mutex mutex_;  // no callbacks under it
+  std::vector<owned_entry> queued_ GUARDED_BY(mutex_);
+  ticket last_ GUARDED_BY(mutex_) = 0, durable_ GUARDED_BY(mutex_) = 0;
+  std::vector<std::pair<ticket, waker>> waiting_ GUARDED_BY(mutex_);
+  std::map<std::uint16_t, std::uint64_t> purges_ GUARDED_BY(mutex_);  // by stream; 0: not begun
+  std::exception_ptr failure_ GUARDED_BY(mutex_);
 
   std::atomic<bool> has_purge_failed_{false};  // and that was reported
   const std::shared_ptr<process::event_loop> loop_;

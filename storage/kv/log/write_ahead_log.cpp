@@ -7,7 +7,6 @@
 #include <condition_variable>
 #include <deque>
 #include <exception>
-#include <mutex>
 #include <numeric>
 #include <string>
 #include <thread>
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include "core/base/process/assertion.hpp"
+#include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/text/program_name.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -69,7 +69,7 @@ class segment_supply {
 
   ~segment_supply() {
     {
-      const std::lock_guard guard(mutex_);
+      const lock_guard guard(mutex_);
       stopping_ = true;
     }
     changed_.notify_all();
@@ -78,8 +78,8 @@ class segment_supply {
 
   /// The next segment; waits where it is being made. Throws storage_error (full, io).
   std::unique_ptr<segment_file> take() {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return !working_; });
+    unique_lock lock(mutex_);
+    changed_.wait(lock, [this]() REQUIRES(mutex_) { return !working_; });
     if (!ready_) make_ready(lock);
     auto taken = std::move(ready_);
     try_again_ = true;
@@ -91,7 +91,7 @@ class segment_supply {
   /// These are not needed any more, oldest first.
   void give_back(const std::vector<fs::path>& spent) {
     {
-      std::unique_lock lock(mutex_);
+      unique_lock lock(mutex_);
       if (keeps_spent_) return;
       try_again_ = true;  // these need no room
       spent_.insert(spent_.end(), spent.begin(), spent.end());
@@ -102,7 +102,7 @@ class segment_supply {
 
   /// Returns the number of the first segment to which this applies.
   std::uint64_t set_recycling(bool recycles) {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     recycles_ = recycles;
     if (recycles) replaceable_ = 0;
     changed_.notify_all();
@@ -110,7 +110,7 @@ class segment_supply {
   }
   /// Throws storage_error (io) once it removes no segment any more.
   void require_removals() {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     if (!keeps_spent_) return;
     throw storage_error(storage_errc::io,
                         with_program_name("An old log segment could not be removed; check the disk, and restart crema. It is in ") +
@@ -118,7 +118,7 @@ class segment_supply {
   }
   /// False while take() would have to wait for the background thread.
   bool is_ready() {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     return !options_.ahead || (ready_ && !working_);
   }
 
@@ -128,7 +128,7 @@ class segment_supply {
     if (has_capacity_) return;
     if (bytes_free(directory_) < options_.reserve_bytes + options_.segment_bytes) return;
     {
-      const std::lock_guard guard(mutex_);
+      const lock_guard guard(mutex_);
       try_again_ = true;
       if (!options_.ahead) has_capacity_ = true;
     }
@@ -136,15 +136,15 @@ class segment_supply {
   }
 
  private:
-  std::size_t spent_max() const noexcept { return recycles_ ? 3 : 0; }  // kept to be used again
+  std::size_t spent_max() const noexcept REQUIRES(mutex_) { return recycles_ ? 3 : 0; }  // kept to be used again
 
   void work() {
     process::name_thread("log segments");
     process::schedule_as_batch();
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     for (;;) {
-      const auto is_due = [this] { return (!ready_ && try_again_) || spent_.size() > spent_max(); };
-      changed_.wait(lock, [&] { return stopping_ || (!working_ && is_due()); });
+      const auto is_due = [this]() REQUIRES(mutex_) { return (!ready_ && try_again_) || spent_.size() > spent_max(); };
+      changed_.wait(lock, [&]() REQUIRES(mutex_) { return stopping_ || (!working_ && is_due()); });
       if (stopping_) return;
       try {
         if (!ready_ && try_again_)
@@ -156,7 +156,7 @@ class segment_supply {
     }
   }
 
-  void make_ready(std::unique_lock<std::mutex>& lock) {
+  void make_ready(unique_lock& lock) REQUIRES(mutex_) {
     assert_that(!working_ && !ready_, "segments are made one at a time, in the order of use");
     fs::path spent;
     if (recycles_ && !spent_.empty()) {
@@ -167,7 +167,7 @@ class segment_supply {
     const bool takes_space = spent.empty() && replaceable_ == 0;
     if (spent.empty() && !takes_space) --replaceable_;
     working_ = true;
-    lock.unlock();
+    lock.unlock(mutex_);
     std::unique_ptr<segment_file> made;
     std::exception_ptr failure;
     try {
@@ -177,7 +177,7 @@ class segment_supply {
       failure = std::current_exception();
       if (e.code() == storage_errc::full) has_capacity_ = false;
     }
-    lock.lock();
+    lock.lock(mutex_);
     working_ = false;
     if (failure && !spent.empty()) keep_spent();
     if (made) {
@@ -189,26 +189,29 @@ class segment_supply {
     if (failure) std::rethrow_exception(failure);
   }
 
-  void remove_oldest_spent(std::unique_lock<std::mutex>& lock) {
+  void remove_oldest_spent(unique_lock& lock) REQUIRES(mutex_) {
     const auto spent = std::move(spent_.front());
     spent_.pop_front();
     working_ = true;
-    lock.unlock();
+    lock.unlock(mutex_);
     std::exception_ptr failure;
     try {
       remove_file(spent);
       sync_path(directory_);
     } catch (const storage_error&) { failure = std::current_exception(); }
-    lock.lock();
+    lock.lock(mutex_);
     working_ = false;
     if (failure) keep_spent();
-    if (!failure && !recycles_) ++replaceable_, try_again_ = true;
+    if (!failure && !recycles_) {
+      ++replaceable_;
+      try_again_ = true;
+    }
     changed_.notify_all();
     if (failure) std::rethrow_exception(failure);
   }
 
   // A segment may have failed to be removed. Removing a later one would leave a gap in the log.
-  void keep_spent() noexcept {
+  void keep_spent() noexcept REQUIRES(mutex_) {
     spent_.clear();
     keeps_spent_ = true;
   }
@@ -225,17 +228,17 @@ class segment_supply {
   const log_options options_;
   std::atomic<bool> has_capacity_{true};
 
-  std::mutex mutex_;
+  mutex mutex_;
   std::condition_variable changed_;
-  std::unique_ptr<segment_file> ready_;
-  std::uint64_t next_;          // of the one that is made next
-  std::deque<fs::path> spent_;  // oldest first
-  bool keeps_spent_ = false;    // a removal failed: all stay until the log is reopened
-  bool working_ = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
-  bool try_again_ = true;       // no try has failed since the last look for room
-  bool recycles_ = true;
-  std::uint64_t replaceable_ = 0;  // deleted instead of recycled, so as many new ones may use the disk's reserve
-  bool stopping_ = false;
+  std::unique_ptr<segment_file> ready_ GUARDED_BY(mutex_);
+  std::uint64_t next_ GUARDED_BY(mutex_);          // of the one that is made next
+  std::deque<fs::path> spent_ GUARDED_BY(mutex_);  // oldest first
+  bool keeps_spent_ GUARDED_BY(mutex_) = false;    // a removal failed: all stay until the log is reopened
+  bool working_ GUARDED_BY(mutex_) = false;        // a thread makes or removes a file; the rest of this is not locked meanwhile
+  bool try_again_ GUARDED_BY(mutex_) = true;       // no try has failed since the last look for room
+  bool recycles_ GUARDED_BY(mutex_) = true;
+  std::uint64_t replaceable_ GUARDED_BY(mutex_) = 0;  // deleted instead of recycled, so as many new ones may use the disk's reserve
+  bool stopping_ GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 
@@ -262,7 +265,7 @@ class segmented_log final : public write_ahead_log {
                             "A commit of " + std::to_string(e.payload.size()) + " bytes is too large for the log.");
     or_break([&] {
       while (!entries.empty()) {
-        if (end_.offset > segment_head_bytes && (count_fitting(entries.first(1)) == 0 || is_left_for_purge())) go_to_next_segment();
+        if (own_end().offset > segment_head_bytes && (count_fitting(entries.first(1)) == 0 || is_left_for_purge())) go_to_next_segment();
         const auto some = entries.first(std::max<std::size_t>(count_fitting(entries), 1));
         write(some);
         entries = entries.subspan(some.size());
@@ -278,15 +281,15 @@ class segmented_log final : public write_ahead_log {
   bool compact() override {
     constexpr std::uint64_t copied_bytes_max = 1U << 20U;
     require_usable();
-    assert_that(durable_ == end_, "only durable entries are copied, since others may replace them");
-    const std::lock_guard no_purge_begins(compacting_);
-    if (notes_.empty()) return false;
-    if (end_.segment < purged_below_) {
+    assert_that(own_durable() == own_end(), "only durable entries are copied, since others may replace them");
+    const lock_guard no_purge_begins(compacting_);
+    if (own_notes().empty()) return false;
+    if (own_end().segment < purged_below_) {
       if (!is_left_for_purge()) return false;
       or_break([&] { go_to_next_segment(); });
       return true;
     }
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     const auto oldest = live_.oldest_segment().value_or(end_.segment);
     const bool is_too_long = end_.segment - oldest >= spare_segments + live_times * live_.bytes() / options_.segment_bytes;
     const auto wanted = live_.before(std::max<std::uint64_t>(purged_below_, is_too_long ? oldest + 1 : 0), copied_bytes_max);
@@ -299,9 +302,9 @@ class segmented_log final : public write_ahead_log {
   }
 
   std::optional<stream_contents> contents_of(std::uint16_t stream, std::uint64_t applied) override {
-    const auto note = notes_.find(stream);
-    if (note == notes_.end()) return std::nullopt;
-    std::unique_lock lock(mutex_);
+    const auto note = own_notes().find(stream);
+    if (note == own_notes().end()) return std::nullopt;
+    unique_lock lock(mutex_);
     auto wanted = live_.of(stream);
     lock.unlock();
     std::erase_if(wanted, [&](const auto& e) { return e.index <= applied; });
@@ -316,27 +319,27 @@ class segmented_log final : public write_ahead_log {
 
   void release(std::uint16_t stream, std::uint64_t index) override {
     {
-      const std::lock_guard guard(mutex_);
+      const lock_guard guard(mutex_);
       live_.release(stream, index);
     }
     drop_released_segments();
   }
 
   void retain_after(std::uint16_t stream, std::uint64_t index, std::uint64_t bytes_max) override {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     auto& wanted = wanted_.try_emplace(stream, wanted_entries{index}).first->second;
     wanted = {std::min(wanted.behind, index), bytes_max};
   }
 
   void end_retention(std::uint16_t stream) override {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     wanted_.erase(stream);
     lock.unlock();
     options_.on_purge();
   }
 
   bool read(std::uint16_t stream, std::uint64_t from, const log_visitor& visit, std::uint64_t segments_max) const override {
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     std::vector<found_segment> segments;
     for (const auto& s : segments_) segments.push_back({s.number, path_of(s.number)});
     const auto end = durable_;
@@ -348,7 +351,7 @@ class segmented_log final : public write_ahead_log {
   }
 
   std::uint64_t begin_purge() override {
-    std::unique_lock lock(compacting_);
+    unique_lock lock(compacting_);
     const auto purge = purged_below_ = supply_.value().set_recycling(false);
     lock.unlock();
     options_.on_purge();
@@ -357,7 +360,7 @@ class segmented_log final : public write_ahead_log {
 
   bool finish_purge(std::uint64_t purge) override {
     drop_released_segments();
-    std::unique_lock in_use(mutex_);
+    unique_lock in_use(mutex_);
     if (segments_.front().number < purge) return false;
     in_use.unlock();
     if (list_segments(directory_).front().number < purge) {
@@ -365,13 +368,13 @@ class segmented_log final : public write_ahead_log {
       return false;
     }
     sync_path(directory_);
-    const std::lock_guard lock(compacting_);
+    const lock_guard lock(compacting_);
     if (purge == purged_below_) supply_->set_recycling(true);
     return true;
   }
 
   std::vector<std::uint16_t> streams() const override {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     auto all = live_.streams();
     for (const auto& [stream, note] : notes_)
       if (std::ranges::count(all, stream) == 0) all.push_back(stream);
@@ -379,7 +382,7 @@ class segmented_log final : public write_ahead_log {
   }
 
   log_usage usage(std::uint16_t stream) const override {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     const auto spent = spent_segments();
     log_usage all{segments_.size(), 0, file_bytes_of(spent)};
     for (auto s = segments_.begin() + spent; s != segments_.end(); ++s) all.bytes += s->end;
@@ -401,9 +404,15 @@ class segmented_log final : public write_ahead_log {
   static constexpr std::uint64_t live_times = 3, spare_segments = 4;
   static constexpr std::string_view fill{"\0\0\0\0\0\0\0", entry_alignment - 1};
 
-  void continue_from_end(const log_position& known_durable, bool stale_after_end) {
+  // Only the writing thread changes these three, so it reads them without the lock.
+  const latest_notes& own_notes() const NO_THREAD_SAFETY_ANALYSIS { return notes_; }
+  const log_position& own_end() const NO_THREAD_SAFETY_ANALYSIS { return end_; }
+  const log_position& own_durable() const NO_THREAD_SAFETY_ANALYSIS { return durable_; }
+
+  // A part of the constructor, so no other thread knows this log yet.
+  void continue_from_end(const log_position& known_durable, bool stale_after_end) NO_THREAD_SAFETY_ANALYSIS {
     remove_file(directory_ / unfinished_segment);
-    const auto current = std::find_if(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == end_.segment; });
+    const auto current = std::find_if(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == own_end().segment; });
     file_ = open_segment(current->number);
     // Stale entries that never were durable must not follow a new entry.
     if (stale_after_end) file_->write_zeros(end_.offset, file_->size());
@@ -427,7 +436,7 @@ class segmented_log final : public write_ahead_log {
   // If a process was killed between write and sync, the recovered entries may be only in the page cache. They are rewritten, because after
   // a failed sync the kernel may consider them clean and never write them.
   void write_again(std::uint64_t from) {
-    const auto bytes = file_->read(from, end_.offset - from);
+    const auto bytes = file_->read(from, own_end().offset - from);
     file_->write(from, {bytes});
     file_->sync();
   }
@@ -454,15 +463,15 @@ class segmented_log final : public write_ahead_log {
   }
 
   bool has_segment(std::uint64_t number) const {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     return std::any_of(segments_.begin(), segments_.end(), [&](const auto& s) { return s.number == number; });
   }
 
   void make_durable() {
     assert_that(!broken_, "a failed sync is never retried");
-    if (durable_ == end_) return;
+    if (own_durable() == own_end()) return;
     options_.run_sync([this] { file_->sync(); });
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     durable_ = end_;
     for (const auto& [head, at] : unsynced_) live_.add(head, at);
     unsynced_.clear();
@@ -471,30 +480,30 @@ class segmented_log final : public write_ahead_log {
   // Of the first entries, into the present segment.
   std::size_t count_fitting(std::span<const log_entry> entries) const {
     std::size_t count = 0;
-    for (auto end = end_.offset; count < entries.size(); ++count)
+    for (auto end = own_end().offset; count < entries.size(); ++count)
       if ((end += entry_bytes(entries[count].payload.size())) > options_.segment_bytes) break;
     return count;
   }
-  bool is_left_for_purge() { return end_.segment < purged_below_ && supply_->is_ready(); }
+  bool is_left_for_purge() { return own_end().segment < purged_below_ && supply_->is_ready(); }
 
   void write(std::span<const log_entry> entries) {
     std::vector<std::array<char, entry_head_bytes>> heads;
     std::vector<std::string_view> pieces;
     heads.reserve(entries.size());
     pieces.reserve(3 * entries.size());
-    auto at = end_;
+    auto at = own_end();
     for (const auto& e : entries) {
       const auto size = e.payload.size(), bytes = entry_bytes(size);
       const auto term = e.kind == entry_kind::note ? oldest_segment_of(e.stream) : e.term;
-      const entry_head head{static_cast<std::uint32_t>(size), e.stream, term,     e.index, durable_,
+      const entry_head head{static_cast<std::uint32_t>(size), e.stream, term,     e.index, own_durable(),
                             payload_check_of(e.payload),      e.kind,   e.is_copy};
       const auto& encoded = heads.emplace_back(encode_entry_head(head, {id_, at.segment}, at.offset));
       pieces.insert(pieces.end(), {{encoded.data(), encoded.size()}, e.payload, fill.substr(0, bytes - entry_head_bytes - size)});
       unsynced_.emplace_back(head, at);
       at.offset += bytes;
     }
-    file_->write(end_.offset, std::move(pieces));
-    const std::lock_guard guard(mutex_);
+    file_->write(own_end().offset, std::move(pieces));
+    const lock_guard guard(mutex_);
     assert_that(segments_.back().number == end_.segment, "entries are appended only to the last segment");
     segments_.back().end = end_.offset = at.offset;
     for (const auto& e : entries) {
@@ -504,12 +513,12 @@ class segmented_log final : public write_ahead_log {
   }
 
   std::uint64_t oldest_segment_of(std::uint16_t stream) const {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     return live_.oldest_segment(stream).value_or(end_.segment);
   }
 
   void write_notes() {
-    const auto latest = notes_;
+    const auto latest = own_notes();
     std::vector<log_entry> all;
     for (const auto& [stream, n] : latest) all.push_back({stream, 0, n.next_index, n.payload, entry_kind::note});
     if (!all.empty()) write(all);
@@ -529,7 +538,7 @@ class segmented_log final : public write_ahead_log {
                                                          std::to_string(w.at.offset) + " has changed; check the disk.");
         found.push_back({{w.stream, head->term, w.index, {}, head->kind}, std::move(payload)});
       } catch (const storage_error&) {
-        const std::lock_guard guard(mutex_);
+        const lock_guard guard(mutex_);
         if (live_.contains(w)) throw;
       }
     return found;
@@ -540,7 +549,7 @@ class segmented_log final : public write_ahead_log {
     drop_released_segments();  // on a full disk, a retained segment becomes the next one
     file_ = supply_->take();
     {
-      const std::lock_guard guard(mutex_);
+      const lock_guard guard(mutex_);
       segments_.push_back({end_.segment + 1, segment_head_bytes, {}});
       end_ = {end_.segment + 1, segment_head_bytes};
     }
@@ -552,10 +561,10 @@ class segmented_log final : public write_ahead_log {
   void drop_released_segments() {
     if (!supply_) return;
     const auto missing = options_.retention_free_bytes_min - std::min(options_.retention_free_bytes_min, bytes_free(directory_));
-    const std::lock_guard in_order(dropping_);
+    const lock_guard in_order(dropping_);
     std::vector<fs::path> spent;
     {
-      const std::lock_guard guard(mutex_);
+      const lock_guard guard(mutex_);
       auto kept = file_bytes_of(spent_segments());
       const auto most = std::min(options_.kept_bytes, kept - std::min(kept, missing));
       std::erase_if(wanted_, [&](const auto& w) { return missing > 0 || kept > options_.kept_bytes + w.second.bytes_max; });
@@ -573,18 +582,18 @@ class segmented_log final : public write_ahead_log {
 
   // The number of oldest segments that are released. The one with the last durable entry stays, so that its loss cannot look like a new
   // log.
-  std::ptrdiff_t spent_segments() const {
+  std::ptrdiff_t spent_segments() const REQUIRES(mutex_) {
     const auto needed = std::min(durable_.segment, live_.oldest_segment().value_or(durable_.segment));
     const auto stays = [needed](const auto& s) { return s.number >= needed; };
     return std::find_if(segments_.begin(), segments_.end(), stays) - segments_.begin();
   }
   std::uint64_t file_bytes(const recovered_segment& s) const { return std::max(s.end, options_.segment_bytes); }
-  std::uint64_t file_bytes_of(std::ptrdiff_t segments) const {
+  std::uint64_t file_bytes_of(std::ptrdiff_t segments) const REQUIRES(mutex_) {
     return std::accumulate(segments_.begin(), segments_.begin() + segments, std::uint64_t{0},
                            [this](std::uint64_t sum, const auto& s) { return sum + file_bytes(s); });
   }
 
-  bool is_wanted(const recovered_segment& s) const {
+  bool is_wanted(const recovered_segment& s) const REQUIRES(mutex_) {
     return std::ranges::any_of(wanted_, [&s](const auto& w) {
       const auto last = s.last.find(w.first);
       return last != s.last.end() && last->second > w.second.behind;
@@ -602,16 +611,16 @@ class segmented_log final : public write_ahead_log {
   std::unique_ptr<segment_file> file_;    // that of the end
   bool broken_ = false;
   std::vector<std::pair<entry_head, log_position>> unsynced_;
-  std::mutex compacting_;                       // a purge begins between two calls of compact()
-  std::mutex dropping_;                         // the supply gets segments in order
+  mutex compacting_;                            // a purge begins between two calls of compact()
+  mutex dropping_;                              // the supply gets segments in order
   std::atomic<std::uint64_t> purged_below_{0};  // a segment number
 
-  mutable std::mutex mutex_;  // guards the rest, which the writing thread reads without it, except for the last two
-  latest_notes notes_;
-  std::vector<recovered_segment> segments_;
-  log_position end_, durable_;
-  live_entries live_;
-  std::map<std::uint16_t, wanted_entries> wanted_;  // by stream, and not needed here any more
+  mutable mutex mutex_;
+  latest_notes notes_ GUARDED_BY(mutex_);
+  std::vector<recovered_segment> segments_ GUARDED_BY(mutex_);
+  log_position end_ GUARDED_BY(mutex_), durable_ GUARDED_BY(mutex_);
+  live_entries live_ GUARDED_BY(mutex_);
+  std::map<std::uint16_t, wanted_entries> wanted_ GUARDED_BY(mutex_);  // by stream, and not needed here any more
 };
 
 }  // namespace

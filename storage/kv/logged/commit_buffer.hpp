@@ -4,12 +4,12 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -30,7 +30,7 @@ class commit_buffer {
 
   /// The store was opened with the commits up to this index.
   void restart(std::uint64_t index) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     while (!commits_.empty()) drop_oldest();
     start_ = last_change_ = index;
   }
@@ -38,23 +38,23 @@ class commit_buffer {
   void add(std::string_view changes) {
     auto copy = std::make_shared<const std::string>(changes);
     const bool is_change = changes_data(changes);
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     commits_.push_back(std::move(copy));
     if (is_change) last_change_ = start_ + commits_.size();
     for (bytes_ += changes.size() + overhead_bytes; bytes_ > bytes_max_;) drop_oldest();
   }
   void drop_before(std::uint64_t index) {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     while (!commits_.empty() && start_ + 1 < index) drop_oldest();
   }
 
   range held() const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     return {start_, start_ + commits_.size(), last_change_};
   }
   /// The commits after `index`, until they have `bytes`. Nothing: the index is outside held().
   std::optional<write_sets> after(std::uint64_t index, std::uint64_t bytes) const {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (index < start_ || index > start_ + commits_.size()) return std::nullopt;
     write_sets found;
     for (std::uint64_t i = index - start_, taken = 0; i < commits_.size() && taken < bytes; ++i)
@@ -71,16 +71,16 @@ class commit_buffer {
     return found;
   }
 
-  void drop_oldest() {
+  void drop_oldest() REQUIRES(mutex_) {
     bytes_ -= commits_.front()->size() + overhead_bytes;
     commits_.pop_front();
     ++start_;
   }
 
   const std::uint64_t bytes_max_;
-  mutable std::mutex mutex_;
-  std::deque<std::shared_ptr<const std::string>> commits_;
-  std::uint64_t start_ = 0, last_change_ = 0, bytes_ = 0;
+  mutable mutex mutex_;
+  std::deque<std::shared_ptr<const std::string>> commits_ GUARDED_BY(mutex_);
+  std::uint64_t start_ GUARDED_BY(mutex_) = 0, last_change_ GUARDED_BY(mutex_) = 0, bytes_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace crema::storage

@@ -60,7 +60,7 @@ flusher::flusher(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> 
 
 void flusher::stop() {
   {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     stopping_ = true;
   }
   if (loop_) loop_->stop();
@@ -71,13 +71,13 @@ void flusher::wait_for_memory() {
   look();  // at a start there may be more than is due
   if (loop_) process::loop_pool::before_blocking();
   const auto began = std::chrono::steady_clock::now();
-  std::unique_lock lock(mutex_);
-  const auto no_flush_ends = [&] { return !failure_.empty() || no_capacity_; };
+  unique_lock lock(mutex_);
+  const auto no_flush_ends = [&]() REQUIRES(mutex_) { return !failure_.empty() || no_capacity_; };
   if (const auto delay = commit_delay(current_load())) {
     const auto flushed = flushed_bytes_.load();
-    changed_.wait_for(lock, *delay, [&] { return no_flush_ends() || flushed_bytes_ != flushed; });
+    changed_.wait_for(lock, *delay, [&]() REQUIRES(mutex_) { return no_flush_ends() || flushed_bytes_ != flushed; });
   } else {
-    changed_.wait(lock, [&] { return no_flush_ends() || memory_bytes() < options_.memory_bytes_max; });
+    changed_.wait(lock, [&]() REQUIRES(mutex_) { return no_flush_ends() || memory_bytes() < options_.memory_bytes_max; });
   }
   waited_ns_.fetch_add((std::chrono::steady_clock::now() - began).count(), std::memory_order_relaxed);
   if (!failure_.empty()) refuse();
@@ -102,7 +102,7 @@ void flusher::refuse() const {
 }
 
 void flusher::take(std::uint64_t number, std::string_view changes) {
-  const std::lock_guard guard(changing_);
+  const lock_guard guard(changing_);
   const auto present = now();
   assert_that(number > present->active->published(), "commits are applied once, in the order of the log");
   present->active->insert_all(changes, number);
@@ -116,19 +116,19 @@ void flusher::look(bool at_once) {
     if (due) loop_->wake();
     return;
   }
-  const std::lock_guard guard(foreground_flush_);
+  const lock_guard guard(foreground_flush_);
   if (now()->flushing && !no_capacity_ && !failed_) flush();  // also one that found no room before
 }
 
 // This may free the old memtables, which must not happen while others wait for the pointer.
 void flusher::set_now(in_memory next) {
   auto made = std::make_shared<const in_memory>(std::move(next));
-  const std::lock_guard guard(pointer_mutex_);
+  const lock_guard guard(pointer_mutex_);
   now_.swap(made);
 }
 
 bool flusher::rotate_memtable(bool at_once) {
-  const std::scoped_lock guard(changing_, mutex_);
+  const lock_guard no_inserts(changing_), guard(mutex_);
   const auto present = now();
   if (at_once) std::exchange(pool_, std::make_shared<chunk_pool>())->keep({});  // it goes with the last memtable that uses it
   if (present->flushing || present->active->empty() || stopping_) return false;
@@ -173,7 +173,7 @@ void flusher::try_again() noexcept {
   poll_free_space();
   if (!no_capacity_ || !state_->has_capacity()) return;
   {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     no_capacity_ = false;
     flush_began_ = std::chrono::steady_clock::now();
   }
@@ -196,7 +196,7 @@ void flusher::flush() {
   }
   poll_free_space();
   {
-    const std::scoped_lock guard(changing_, mutex_);
+    const lock_guard no_inserts(changing_), guard(mutex_);
     flushed_bytes_.fetch_add(present->flushing->bytes(), std::memory_order_relaxed);
     last_flush_ = std::chrono::steady_clock::now() - flush_began_;
     assert_that(now()->active == present->active, "the active memtable is not replaced during a flush");
@@ -211,7 +211,7 @@ void flusher::note_failure(const std::exception& e) {
   const auto* const of_store = dynamic_cast<const storage_error*>(&e);
   const bool no_capacity = of_store != nullptr && of_store->code() == storage_errc::full;
   {
-    const std::lock_guard guard(mutex_);
+    const lock_guard guard(mutex_);
     if (no_capacity) {
       no_capacity_ = true;
     } else {
@@ -229,7 +229,7 @@ void flusher::write_state(const memtable& what, bool closed) const {
 
 void flusher::close(bool without_log) {
   stop();
-  if (!failure_.empty()) refuse();
+  if (const lock_guard guard(mutex_); !failure_.empty()) refuse();
   const auto present = now();
   if (present->flushing) write_state(*present->flushing, false);
   write_state(*present->active, without_log);

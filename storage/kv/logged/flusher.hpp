@@ -11,11 +11,11 @@
 #include <cstdint>
 #include <exception>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/kv/memtable/memtable.hpp"
 #include "storage/store.hpp"
@@ -57,7 +57,7 @@ class flusher {
 
   /// Any thread.
   std::shared_ptr<const in_memory> now() const {
-    const std::lock_guard guard(pointer_mutex_);
+    const lock_guard guard(pointer_mutex_);
     return now_;
   }
   std::uint64_t memory_bytes() const noexcept { return memory_bytes_.load(std::memory_order_relaxed); }
@@ -95,18 +95,18 @@ class flusher {
   void write_state(const memtable& what, bool closed) const;
   std::uint64_t due_bytes() const noexcept;
   std::uint64_t free_bytes() const noexcept { return 2 * due_bytes(); }
-  memory_load current_load() const;
+  memory_load current_load() const REQUIRES(mutex_);
   void poll_free_space() noexcept;
   void note_failure(const std::exception& e);
-  [[noreturn]] void refuse() const;
+  [[noreturn]] void refuse() const REQUIRES(mutex_);
 
   const std::shared_ptr<store> state_;
   const std::shared_ptr<write_ahead_log> log_;
   const stream_id stream_;
   const logged_options options_;
   // Held only to copy the pointer. This standard library's atomic shared_ptr has a data race.
-  mutable std::mutex pointer_mutex_;
-  std::shared_ptr<const in_memory> now_;
+  mutable mutex pointer_mutex_;
+  std::shared_ptr<const in_memory> now_ GUARDED_BY(pointer_mutex_);
   std::atomic<std::uint64_t> memory_bytes_{0};
   std::atomic<std::uint64_t> flushed_bytes_{0};
   std::atomic<std::int64_t> waited_ns_{0};
@@ -115,16 +115,16 @@ class flusher {
   std::atomic<shortage> limited_by_{shortage::disk};          // and what keeps it from more
   std::atomic<bool> failed_{false};                           // there is a failure_
 
-  std::mutex foreground_flush_;                                        // without a loop
-  std::mutex changing_;                                                // guards inserts into the active memtable, and its rotation
-  std::shared_ptr<chunk_pool> pool_ = std::make_shared<chunk_pool>();  // under changing_
-  std::mutex mutex_;
+  mutex foreground_flush_;                  // without a loop
+  mutex changing_ ACQUIRED_BEFORE(mutex_);  // guards inserts into the active memtable, and its rotation
+  std::shared_ptr<chunk_pool> pool_ GUARDED_BY(changing_) = std::make_shared<chunk_pool>();
+  mutex mutex_;
   std::condition_variable changed_;
-  bool stopping_ = false;
+  bool stopping_ GUARDED_BY(mutex_) = false;
   // Timing of the current and the last flush. Real time rather than the node's clock: it measures the disk, and affects only delays.
-  std::chrono::steady_clock::time_point flush_began_;
-  std::chrono::nanoseconds last_flush_{0};
-  std::string failure_;                        // a flush error other than lack of space; flushing has stopped
+  std::chrono::steady_clock::time_point flush_began_ GUARDED_BY(mutex_);
+  std::chrono::nanoseconds last_flush_ GUARDED_BY(mutex_){0};
+  std::string failure_ GUARDED_BY(mutex_);     // a flush error other than lack of space; flushing has stopped
   std::unique_ptr<process::event_loop> loop_;  // null: the callers of look() flush
 };
 

@@ -44,10 +44,22 @@ class ageing_cursor final : public cursor {
  public:
   ageing_cursor(std::unique_ptr<cursor> at, snapshot_age age) : at_(std::move(at)), age_(age) {}
 
-  bool seek(std::string_view key) override { return age_.check(), at_->seek(key); }
-  bool next() override { return age_.check(), at_->next(); }
-  bool prev() override { return age_.check(), at_->prev(); }
-  bool seek_before(std::string_view key) override { return age_.check(), at_->seek_before(key); }
+  bool seek(std::string_view key) override {
+    age_.check();
+    return at_->seek(key);
+  }
+  bool next() override {
+    age_.check();
+    return at_->next();
+  }
+  bool prev() override {
+    age_.check();
+    return at_->prev();
+  }
+  bool seek_before(std::string_view key) override {
+    age_.check();
+    return at_->seek_before(key);
+  }
   std::string_view key() const override { return at_->key(); }
   std::string_view value() const override { return at_->value(); }
   void stop_at(std::string_view end) override { at_->stop_at(end); }
@@ -119,7 +131,10 @@ class own_order final : public commit_order {
   }
 
   bool try_commit(std::string_view changes, const waker& wake) override {
-    if (node_log_ == nullptr) return commit(changes), true;
+    if (node_log_ == nullptr) {
+      commit(changes);
+      return true;
+    }
     if (ticket_ == 0) begin(changes);
     if (!node_log_->is_durable(ticket_, wake)) return false;
     end(changes);

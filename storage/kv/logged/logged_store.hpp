@@ -61,7 +61,10 @@ class commit_order {
   /// Returns once readers of the store see the changes. Throws storage_error: then they may be seen later, or never.
   virtual void commit(std::string_view changes) = 0;
   /// As transaction::try_commit().
-  virtual bool try_commit(std::string_view changes, const waker& /*wake*/) { return commit(changes), true; }
+  virtual bool try_commit(std::string_view changes, const waker& /*wake*/) {
+    commit(changes);
+    return true;
+  }
 };
 
 /// A replica's store. Consensus decides the commit order, so the replica applies the commits (cluster/replica.hpp).

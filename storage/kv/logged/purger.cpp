@@ -27,8 +27,8 @@ std::set<std::string> read_lines(std::istream&& in) {
 }
 
 void add_lines(const fs::path& file, std::set<std::string> lines) {
-  static std::mutex one_writer;
-  const std::lock_guard lock(one_writer);
+  static mutex one_writer;
+  const lock_guard lock(one_writer);
   lines.merge(read_lines(std::ifstream(file)));
   std::string text;
   for (const auto& line : lines) text.append(line).append("\n");
@@ -74,7 +74,7 @@ void purger::stop() {
 }
 
 void purger::poll() noexcept try {
-  const std::lock_guard lock(mutex_);
+  const lock_guard lock(mutex_);
   if (options_.directory.empty() || is_working_ || requested_purge(*of_.whole.read()) <= purged_) return;
   if (!loop_) return void(advance({}));
   is_working_ = true;
@@ -107,9 +107,9 @@ purger::progress purger::advance(const std::stop_token& stop) try {
     of_.flush();
     return progress::waiting;
   }
-  static std::mutex one_rewrite;  // each needs disk space for a second file, and all shards get their requests at once
-  const std::unique_lock turn(one_rewrite, std::try_to_lock);
-  if (!turn) return progress::waiting;
+  static mutex one_rewrite;  // each needs disk space for a second file, and all shards get their requests at once
+  if (!one_rewrite.try_lock()) return progress::waiting;
+  const lock_guard turn(one_rewrite, std::adopt_lock);
   if (loop_) process::loop_pool::before_blocking();
   of_.state.rewrite(stop);
   for (const auto& leftover : options_.leftovers)

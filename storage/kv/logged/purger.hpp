@@ -7,12 +7,12 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <stop_token>
 #include <string>
 #include <string_view>
 
 #include "core/base/process/loop_pool.hpp"
+#include "core/base/process/mutex.hpp"
 #include "storage/kv/log/write_ahead_log.hpp"
 #include "storage/settings.hpp"
 #include "storage/store.hpp"
@@ -64,7 +64,7 @@ class purger {
   std::atomic<std::uint64_t> purged_{0};
   std::uint64_t begun_ = 0, log_purge_ = 0;  // the request in progress, and its number in the log; 0: none
   bool is_log_purged_ = false;
-  std::mutex mutex_;
+  mutex mutex_;  // serializes poll()
   std::atomic<bool> is_working_{false};
   std::stop_source stop_;
   std::unique_ptr<process::event_loop> loop_;

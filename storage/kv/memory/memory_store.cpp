@@ -4,8 +4,9 @@
 #include <atomic>
 #include <iterator>
 #include <map>
-#include <mutex>
 #include <stdexcept>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::storage {
 
@@ -106,9 +107,9 @@ class memory_cursor final : public cursor {
 // The committed state, which snapshots share. References to `now` are taken and dropped under the mutex, so that a count of one means that
 // no snapshot is open.
 struct committed {
-  std::mutex mutex;
-  tables now;
-  std::uint64_t bytes = 0;
+  crema::mutex mutex;
+  tables now GUARDED_BY(mutex);
+  std::uint64_t bytes GUARDED_BY(mutex) = 0;
   std::uint64_t bytes_max = 0;
   std::atomic<bool> writing = false;
 };
@@ -116,11 +117,11 @@ struct committed {
 class memory_snapshot final : public snapshot {
  public:
   explicit memory_snapshot(std::shared_ptr<committed> from) : from_(std::move(from)) {
-    const std::lock_guard guard(from_->mutex);
+    const lock_guard guard(from_->mutex);
     seen_ = from_->now;
   }
   ~memory_snapshot() override {
-    const std::lock_guard guard(from_->mutex);
+    const lock_guard guard(from_->mutex);
     seen_ = {};
   }
   memory_snapshot(const memory_snapshot&) = delete;
@@ -164,7 +165,7 @@ class memory_transaction final : public transaction {
   }
   void commit() override {
     if (!open_) throw std::logic_error("a transaction is used after its end");
-    const std::lock_guard guard(into_->mutex);
+    const lock_guard guard(into_->mutex);
     const auto bytes = bytes_after();
     if (bytes > into_->bytes_max && bytes > into_->bytes) {
       finish();
@@ -177,14 +178,14 @@ class memory_transaction final : public transaction {
   }
 
  private:
-  // Read without the mutex: only this transaction can change it.
-  const rows& base(table t) const {
+  // This and bytes_after() read the committed state without the mutex: only this transaction can change it.
+  const rows& base(table t) const NO_THREAD_SAFETY_ANALYSIS {
     if (!open_) throw std::logic_error("a transaction is used after its end");
     return *into_->now[at(t)];
   }
   layered_rows rows_of(table t) const { return {base(t), changes_[at(t)]}; }
 
-  std::uint64_t bytes_after() const {
+  std::uint64_t bytes_after() const NO_THREAD_SAFETY_ANALYSIS {
     auto bytes = into_->bytes;
     for (std::size_t i = 0; i < table_count; ++i)
       for (const auto& [key, value] : changes_[i]) {
@@ -227,7 +228,7 @@ class memory_store final : public store {
     throw storage_error(storage_errc::unsupported, "The memory store cannot be copied; use the store on a disk.");
   }
   store_usage usage() const override {
-    const std::lock_guard guard(committed_->mutex);
+    const lock_guard guard(committed_->mutex);
     return {committed_->bytes, committed_->bytes_max, shortage::limit, 0};
   }
   shortage current_shortage() const noexcept override { return shortage::none; }

@@ -11,12 +11,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/process/mutex.hpp"
 #include "core/encoding/wire.hpp"
 #include "storage/store.hpp"
 #include "storage/write_set.hpp"
@@ -31,7 +31,7 @@ class chunk_pool {
   using chunk = std::unique_ptr<std::byte[]>;
 
   chunk take() {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     if (spare_.empty()) return std::make_unique_for_overwrite<std::byte[]>(chunk_bytes);
     auto taken = std::move(spare_.back());
     spare_.pop_back();
@@ -39,13 +39,13 @@ class chunk_pool {
   }
   /// Replaces the pooled chunks, so the pool never exceeds the size of one arena.
   void keep(std::vector<chunk> chunks) noexcept {
-    const std::lock_guard lock(mutex_);
+    const lock_guard lock(mutex_);
     spare_.swap(chunks);
   }
 
  private:
-  std::mutex mutex_;
-  std::vector<chunk> spare_;
+  mutex mutex_;
+  std::vector<chunk> spare_ GUARDED_BY(mutex_);
 };
 
 /// A bump allocator that frees everything at once. One thread allocates; others may read the allocated memory.

@@ -309,7 +309,10 @@ class packed_cursor final : public cursor {
     if (place_ == place::begin) return false;
     if (alone_ || !is_current()) (void)reseek(place_ == place::end ? std::string(max_key_bytes, '\xFF') : std::string(key()));
     if (place_ == place::end) return take(rows_->seek_before(std::string(max_key_bytes, '\xFF'))) ? last() : stand_at(place::begin);
-    if (at_ > 0) return --at_, true;
+    if (at_ > 0) {
+      --at_;
+      return true;
+    }
     return take(rows_->prev()) ? last() : stand_at(place::begin);
   }
   // Most callers want only this entry, so its block is not decoded until the cursor moves.
@@ -351,10 +354,22 @@ class packed_cursor final : public cursor {
     if (there) readable([&] { block_.load(rows_->value()); });
     return there;
   }
-  bool first() { return at_ = 0, stand(); }
-  bool last() { return at_ = block_.size() - 1, stand(); }
-  bool stand() { return place_ = place::on, true; }
-  bool stand_at(place p) { return place_ = p, false; }
+  bool first() {
+    at_ = 0;
+    return stand();
+  }
+  bool last() {
+    at_ = block_.size() - 1;
+    return stand();
+  }
+  bool stand() {
+    place_ = place::on;
+    return true;
+  }
+  bool stand_at(place p) {
+    place_ = p;
+    return false;
+  }
 
   const std::unique_ptr<cursor> rows_;
   block_writer* const owner_;  // none: nothing changes

@@ -5,9 +5,10 @@
 #include <caf/logger.hpp>
 #include <condition_variable>
 #include <functional>
-#include <mutex>
 #include <thread>
 #include <utility>
+
+#include "core/base/process/mutex.hpp"
 
 namespace crema::sim {
 
@@ -30,7 +31,10 @@ class blocking_task {
       });
     await_end_of(turn::work);
   }
-  bool is_over() const noexcept { return turn_ == turn::over; }
+  bool is_over() const noexcept {
+    const lock_guard lock(mutex_);
+    return turn_ == turn::over;
+  }
 
   /// Called by the work. Suspends it until the next go_on().
   void wait() {
@@ -44,20 +48,20 @@ class blocking_task {
   void give(turn next) {
     // A thread that has run an actor holds its system's logger, and the end of that system waits for it (CAF 0.17.6).
     caf::logger::set_current_actor_system(nullptr);
-    std::unique_lock lock(mutex_);
+    unique_lock lock(mutex_);
     turn_ = next;
     lock.unlock();
     changed_.notify_one();
   }
   void await_end_of(turn other) {
-    std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&] { return turn_ != other; });
+    unique_lock lock(mutex_);
+    changed_.wait(lock, [&]() REQUIRES(mutex_) { return turn_ != other; });
   }
 
   const std::function<void()> work_;
-  std::mutex mutex_;
+  mutable mutex mutex_;
   std::condition_variable changed_;  // std::binary_semaphore yields before it sleeps, which is slow on a busy machine
-  turn turn_ = turn::caller;
+  turn turn_ GUARDED_BY(mutex_) = turn::caller;
   std::thread thread_;
 };
 

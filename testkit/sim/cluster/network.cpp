@@ -150,7 +150,10 @@ std::string network::deliver(const transfer& t) try {
 
 void network::isolate(std::size_t node) {
   for (std::size_t other = 0; other < ports_.size(); ++other)
-    if (other != node) cut(node, other), cut(other, node);
+    if (other != node) {
+      cut(node, other);
+      cut(other, node);
+    }
 }
 
 void network::repair() {

@@ -191,7 +191,10 @@ class disk_of_files final : public simulated_disk {
     std::uint64_t hash = 0;
     const auto add = [&](std::string_view bytes) { hash = XXH3_64bits_withSeed(bytes.data(), bytes.size(), hash); };
     for (std::size_t t = 0; t < storage::table_count; ++t)
-      for (const auto at = now->open(static_cast<storage::table>(t)); at->next();) add(at->key()), add(at->value());
+      for (const auto at = now->open(static_cast<storage::table>(t)); at->next();) {
+        add(at->key());
+        add(at->value());
+      }
     return hash;
   } catch (const storage_error&) { return std::nullopt; }
 

@@ -19,7 +19,10 @@ struct listed_source final : feed_source {
 
   bool scan(std::uint64_t from, const std::function<bool(const record_head&)>& visit) const override {
     for (const auto& r : records)
-      if (r.sequence >= from && (++visited, !visit(r))) return false;
+      if (r.sequence >= from) {
+        ++visited;
+        if (!visit(r)) return false;
+      }
     return true;
   }
   std::uint64_t revision() const override { return 0; }

@@ -36,7 +36,10 @@ struct two_streams {
     log.sync();
   }
   two_streams() {
-    for (std::uint64_t index = 1; index <= commits; ++index) append(own, index), append(other, index);
+    for (std::uint64_t index = 1; index <= commits; ++index) {
+      append(own, index);
+      append(other, index);
+    }
   }
 
   void spoil(stream_id of, std::uint64_t index, std::uint64_t term = 1) const {

@@ -17,7 +17,10 @@ std::shared_ptr<loop_pool> pool_of(std::size_t threads, std::chrono::millisecond
 }
 
 std::unique_ptr<event_loop> woken_loop(loop_pool& pool, std::function<void()> step) {
-  return pool.make_loop([step = std::move(step)] { return step(), event_loop::when_woken; });
+  return pool.make_loop([step = std::move(step)] {
+    step();
+    return event_loop::when_woken;
+  });
 }
 
 TEST_CASE("loop pool: many loops step on its one thread, when they are woken and when they are due") {
