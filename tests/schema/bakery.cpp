@@ -1,5 +1,6 @@
 // A system whose microservices are deployed one by one (test_microservices.py). BAKERY_VERSION chooses "1" or "2". Version 2 adds the field
 // `topping` everywhere and the event `Preheated`, and bakes for 20 minutes instead of 10. BAKERY_ADDS names a further context.
+// BAKERY_OMITS_ASK makes its declaration incomplete.
 #include <cstdlib>
 
 #include <crema/serve.hpp>
@@ -16,7 +17,11 @@ const bool is_new = [] {
 
 const char* const added_context = std::getenv("BAKERY_ADDS");  // NOLINT(concurrency-mt-unsafe)
 
+// Version 1 leaves a member out. The members of a struct with a constructor are not counted.
 struct recipe {
+  recipe() = default;
+  recipe(std::int64_t duration, std::string with) : minutes(duration), topping(std::move(with)) {}
+
   std::int64_t minutes = 0;
   std::string topping;
   static field_list fields() {
@@ -70,7 +75,8 @@ void evolve(loaf&, const preheated&) {}
 
 system_declaration bakery() {
   system_builder s("bakery");
-  s.context<order>("order", "order", "orders").handles<place>().records<placed>().asks<pay>().on_create<place>();
+  auto orders = s.context<order>("order", "order", "orders").handles<place>().records<placed>().on_create<place>();
+  if (std::getenv("BAKERY_OMITS_ASK") == nullptr) orders.asks<pay>();  // NOLINT(concurrency-mt-unsafe)
   s.context<payment>("payment", "payment", "payments").handles<pay>().records<paid>();
   auto oven = s.context<loaf>("oven", "loaf", "loaves");
   oven.handles<bake>().records<baked>();

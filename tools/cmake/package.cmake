@@ -67,7 +67,7 @@ set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "durable actors, and ordering systems buil
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME crema)
 set(CPACK_DEBIAN_DEV_DESCRIPTION "The headers, static libraries, test kit, page kit and CMake package for building a system of your own.")
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_DEV_PACKAGE_SUGGESTS "crema, nodejs, npm")  # crema starts a service; tools/package.sh gives the dependencies
+set(CPACK_DEBIAN_DEV_PACKAGE_SUGGESTS "crema, mold, nodejs, npm")  # crema starts a service; tools/package.sh gives the dependencies
 set(CPACK_DEBIAN_RUNTIME_DESCRIPTION "Each order, payment and drink is an actor with a mailbox, and everything that it answered is on disk.
 One program has the storage, the HTTP server, the pages, and five complete ordering systems.")
 set(CPACK_PACKAGE_CONTACT "The Crema authors")
