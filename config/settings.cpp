@@ -285,7 +285,7 @@ void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead
        "Maximum number of concurrent calls to " + name + ". Calls that wait for the same aggregate count as one.");
   bind(s.queued_max, at + "maxQueued", integer(0, 1000000),
        "Maximum number of calls waiting for a concurrency slot. Further calls are rejected immediately, as are calls that could not finish "
-       "in time. The asks of a chain that has all slots may exceed it.");
+       "in time. Further calls of a chain that was admitted may exceed it.");
   bind(s.call_timeout, at + "callTimeoutMs", integer(1, minute_ms, "ms"), "Time after which a call without a response fails.");
   bind(s.window, at + "windowMs", integer(100, hour_ms, "ms"),
        "Sliding window over which the failure rate and the slow call rate are measured.");

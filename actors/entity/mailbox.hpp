@@ -35,15 +35,15 @@ class mailbox {
   void add(const delivery& d, std::uint64_t unfinished, std::int64_t interval_us) {
     if (unfinished > 0 && !queue_) queue_ = std::make_unique<queue>(queue{admission_control(interval_us), {newest_}, interval_us});
     newest_ = entry::of(d);
-    only_chain_ = unfinished == 0 || only_chain_ == chain_tag(d) ? chain_tag(d) : 0;
+    newest_chain_ = chain_tag(d);
     if (!queue_) return;
     if (unfinished == 0) queue_->admission.on_idle();
     while (queue_->entries.size() > unfinished) queue_->entries.pop_front();
     queue_->entries.push_back(newest_);
   }
 
-  /// Whether all unfinished deliveries are asks of this one's chain. A refusal would then repeat with each attempt of the chain.
-  bool has_only_chain_of(const delivery& d) const { return only_chain_ != 0 && only_chain_ == chain_tag(d); }
+  /// Whether it is a further ask of the chain that came last. A chain is admitted as a whole, as by the bulkhead.
+  bool continues_newest_chain(const delivery& d) const { return d.chain() && newest_chain_ == chain_tag(d); }
 
   /// Whether a delivery that arrives now could finish by its deadline.
   bool has_room(const progress& seen, std::int64_t now_us, std::int64_t deadline_us) {
@@ -76,8 +76,8 @@ class mailbox {
   };
 
   entry newest_;
-  std::uint64_t only_chain_ = 0;  // the tag of all deliveries since it was empty; 0: they differ
-  std::unique_ptr<queue> queue_;  // most aggregates never have two deliveries at once
+  std::uint64_t newest_chain_ = 0;  // its tag
+  std::unique_ptr<queue> queue_;    // most aggregates never have two deliveries at once
 };
 
 }  // namespace crema::actors

@@ -304,7 +304,7 @@ class active_entities {
 
   std::optional<rejection> lack_of_room(slot& s, const delivery& d) const {
     const auto unfinished = s.unfinished();
-    if (unfinished == 0 || s.deliveries.has_only_chain_of(d)) return std::nullopt;
+    if (unfinished == 0 || s.deliveries.continues_newest_chain(d)) return std::nullopt;
     const auto too_many = [&](const char* end) {
       return rejection::overloaded("Too many requests wait for " + context_.name + " " + std::to_string(s.id) + end);
     };

@@ -1,6 +1,7 @@
 #include "actors/supervision/bulkhead.hpp"
 
 #include <algorithm>
+#include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <limits>
 #include <map>
@@ -167,6 +168,7 @@ class bulkhead : public supervisor {
     if (slots_.size() < slots_max()) {
       // The mean, because an idle slot costs nothing. A partner that is not called for a while gets a new chance.
       if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return refuse(q, too_little_time());
+      note_admitted(*q.ask);
       return start_call(std::move(q), now_us);
     }
     const auto wait_us = latest_start_us(q, now_us) - now_us;
@@ -174,15 +176,20 @@ class bulkhead : public supervisor {
     const bool has_room = continues_work ? continued_.size() < admission_.room_within(now_us, wait_us, slots_.size())
                                          : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, slots_.size());
     auto& queue = continues_work ? continued_ : new_;
-    q.came_alone = is_alone(*q.ask);
-    if (!q.came_alone && (!has_room || queued() >= settings_.queued_max)) {
+    if (!was_admitted(*q.ask) && (!has_room || queued() >= settings_.queued_max)) {
       admission_.on_refused(now_us, queued());
       const auto displaced = (has_room && !new_.empty() ? new_ : queue).displace_for(q.ask->sender);
       refuse_for_lack_of_slots(displaced ? *displaced : q, now_us);
       if (!displaced) return;
     }
+    q.came_alone = is_alone(*q.ask);
+    note_admitted(*q.ask);
     add_to_queue(queue, std::move(q), now_us);
   }
+
+  std::uint64_t& admitted_entry(std::uint64_t chain) { return admitted_[chain % admitted_.size()]; }
+  void note_admitted(const delivery& ask) { admitted_entry(chain_tag(ask)) = chain_tag(ask); }
+  bool was_admitted(const delivery& ask) { return ask.chain() && admitted_entry(chain_tag(ask)) == chain_tag(ask); }
 
   // Whether only the asks of its own chain have slots or wait for one.
   bool is_alone(const delivery& ask) const {
@@ -449,6 +456,8 @@ class bulkhead : public supervisor {
   std::string last_error_;  // of a call that failed
   admission_control admission_{partner_time_.count() * 1000, settings_.queued_max};
   ask_queue continued_, new_;  // asks that continue work are served first
+  // The tags of the latest chains that got a slot or a place in a queue. One that is forgotten only competes again.
+  std::array<std::uint64_t, 251> admitted_{};
 
   boost::unordered_flat_map<std::uint64_t, call> calls_;
   boost::unordered_flat_map<std::uint64_t, slot> slots_;  // by aggregate

@@ -199,6 +199,10 @@ struct bank : testing::stepped_shards {
     run_until_idle();
     return sent;
   }
+  void slow_down_accounts() {
+    auto& of_accounts = (*this)[0].shared().contexts[0].settings;
+    of_accounts.slow_min = of_accounts.slow_max = 60ms;
+  }
   void cut_off(shard_id shard) {
     intercepts = [shard](const actors::message_batch& b) { return b.from != b.to && (b.from == shard || b.to == shard); };
   }
@@ -409,13 +413,28 @@ TEST_CASE("transactions: a chain is not refused for the room that its own asks t
   CHECK(b.settle() == (stride == 0 ? by_account{{1, -3}, {2, 3}} : by_account{{1, -3}, {2, 1}, {3, 1}, {4, 1}}));
 }
 
+TEST_CASE("transactions: a busy bulkhead admits all asks of a chain, or none") {
+  actors::runtime_settings tiny;
+  tiny.contexts["account"].bulkhead = {.concurrent_max = 1, .queued_max = 1};
+  bank b(1, tiny);
+  b.slow_down_accounts();
+  b.begin(5, changing(0, {change(6, 1)}));
+  b.pass(10ms);
+  const auto admitted = b.begin(1, changing(0, {change_three(2, 1, 1)}));
+  b.pass(10ms);
+  const auto late = b.begin(2, changing(0, {change_three(3, 1, 1)}));
+  CHECK(b.settle() == by_account{{2, 1}, {3, 1}, {4, 1}, {6, 1}});
+  CHECK(outcome_of(admitted) == "ok");
+  CHECK(outcome_of(late) == "Too many requests wait for 'account'.");
+}
+
 TEST_CASE("transactions: a chain that can never fit into a bulkhead fails with the limit's name, and is not retried for ever") {
   actors::runtime_settings tiny;
   auto& accounts = tiny.contexts["account"];
   accounts.bulkhead = {.concurrent_max = 1, .queued_max = 0, .call_timeout = 100ms};
   const bool is_nested = GENERATE(false, true);
   bank b(1, tiny);
-  if (!is_nested) b[0].shared().contexts[0].settings.slow_min = b[0].shared().contexts[0].settings.slow_max = 60ms;
+  if (!is_nested) b.slow_down_accounts();
   const auto too_much = is_nested ? forward(2, 3, 1) : change_three(2, 1, 1);
   const auto sent = b.begin(1, changing(0, {too_much}));
   b.pass(1s);
