@@ -304,7 +304,7 @@ result<replica_id> membership::transfer_target(const replica& leader, const std:
   if (read_drained(*state).contains(name))
     return rejection::conflict("The node '" + name + with_program_name("' is drained; 'crema cluster add ") + name +
                                "' returns it to service.");
-  if (!is_member(leader.who(), id)) return rejection::conflict("The node '" + name + "' has no replica of this shard.");
+  if (!is_member(leader.who(), id)) return rejection::not_found("The node '" + name + "' has no replica of this shard.");
   if (!has(leader.who().voters, id)) return rejection::conflict("The node '" + name + "' has not caught up yet.");
   if (id != leader.id() && !is_running(id, now)) return rejection::conflict("The node '" + name + "' does not answer.");
   return id;

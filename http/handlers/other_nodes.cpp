@@ -60,9 +60,10 @@ response naming_missing(response answer, shard_mask missing) {
 
 // A report leaves out the shards that do not answer. `all`: what this node adds to it.
 response add_up(shard_answers answers, const request& now, json all = {}) {
-  // An earlier attempt may have removed it from only some shards.
-  const auto is_gone = [&](const auto& a) { return now.verb == method::remove && a && a->status == 404; };
-  if (!std::ranges::all_of(answers, is_gone)) std::ranges::replace_if(answers, is_gone, result(node_response{204, {}, {}, {}}));
+  // An earlier attempt may have removed it from only some shards, and a node can lead only those of which it has a replica.
+  const bool may_be_absent = now.verb == method::remove || now.path().ends_with("/lead");
+  const auto is_absent = [&](const auto& a) { return may_be_absent && a && a->status == 404; };
+  if (!std::ranges::all_of(answers, is_absent)) std::ranges::replace_if(answers, is_absent, result(node_response{204, {}, {}, {}}));
   if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers)) return render(*partial, now);
   const auto missing = missing_in(answers);
   const bool can_leave_out = is_reading(now.verb) && (missing.count() < answers.size() || !all.empty());

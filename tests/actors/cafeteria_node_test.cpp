@@ -1,4 +1,4 @@
-// The cafeteria on a whole node in virtual time: chains, sagas, stopped contexts, crashes between any two steps.
+// The cafeteria on a whole node in virtual time: chains, sagas and stopped contexts.
 #include "behaviors/cafeteria/cafeteria.hpp"
 
 #include "actors/supervision/services.hpp"

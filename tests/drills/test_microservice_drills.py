@@ -269,10 +269,13 @@ def test_a_microservice_grows_to_three_nodes_and_shrinks_and_no_request_fails(ma
     client = threading.Thread(target=order)
     client.start()
     try:
-        for _ in range(2):  # the second time, they have the data of the first
+        for is_again in (False, True):  # the second time, they have the data of the first
             for node in added:
                 node.launch()
             wait_until(lambda: payment() == (3, 3), 60, "each node leads a shard")
+            if is_again:
+                wait_until(lambda: run("cluster", "lead", "payment-2", "--url", door.base).returncode == 0, 30, "a chosen leader")
+                wait_until(lambda: payment() == (3, 1), what="one node leads them all")
             for node in added:
                 node.terminate()
             assert [node.wait_for_exit() for node in added] == [0, 0]

@@ -160,6 +160,24 @@ def test_a_bad_catalogue_is_refused(node, body, status, named):
     assert total(node, "foodCatalogs") == before
 
 
+def test_a_bad_change_of_the_catalogue_changes_nothing(node):
+    catalog = offer(node)
+    path = f"/foodCatalogs/{catalog}"
+    before = node.get(path)
+    for body, status in [({"stock": -1}, 422), ({"price": -1}, 422), ({"name": ""}, 422), ({"stok": 1}, 422), ({"stock": "x"}, 400), ({"price": []}, 400)]:
+        refused(node.patch(path, json=body), status)
+    assert node.get(path).headers["ETag"] == before.headers["ETag"]
+
+
+def test_a_stale_if_match_changes_nothing(node):
+    path = f"/foodCatalogs/{offer(node)}"
+    first = node.get(path).headers["ETag"]
+    assert node.patch(path, json={"stock": 7}, headers={"If-Match": first}).status_code == 200
+    for verb, body in (("PATCH", {"stock": 1}), ("PUT", {"name": "a", "stock": 1, "price": 1}), ("DELETE", None)):
+        refused(node.request(verb, path, json=body, headers={"If-Match": first}), 412)
+    assert node.get(path).json()["stock"] == 7
+
+
 def test_catalogues_by_price(make_node):
     fresh = make_node()
     for price in (2.5, 0.5, 10):
