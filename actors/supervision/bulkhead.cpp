@@ -178,7 +178,8 @@ class bulkhead : public supervisor {
     auto& queue = continues_work ? continued_ : new_;
     if (!was_admitted(*q.ask) && (!has_room || queued() >= settings_.queued_max)) {
       admission_.on_refused(now_us, queued());
-      const auto displaced = (has_room && !new_.empty() ? new_ : queue).displace_for(q.ask->sender);
+      auto displaced = (has_room && !new_.empty() ? new_ : queue).displace_for(q.ask->sender);
+      if (displaced) displaced->came_alone = false;
       refuse_for_lack_of_slots(displaced ? *displaced : q, now_us);
       if (!displaced) return;
     }
@@ -191,14 +192,17 @@ class bulkhead : public supervisor {
   void note_admitted(const delivery& ask) { admitted_entry(chain_tag(ask)) = chain_tag(ask); }
   bool was_admitted(const delivery& ask) { return ask.chain() && admitted_entry(chain_tag(ask)) == chain_tag(ask); }
 
+  // Not if other shards of the node have taken some: they give them back.
+  bool has_all_slots(std::uint64_t chain) const {
+    return chain != 0 && slots_.size() >= settings_.concurrent_max &&
+           std::all_of(slots_.begin(), slots_.end(), [chain](const auto& s) { return s.second.chain == chain; });
+  }
   // Whether only the asks of its own chain have slots or wait for one.
   bool is_alone(const delivery& ask) const {
-    const auto own = chain_tag(ask);
-    const auto is_own = [own](const queued_ask& q) { return chain_tag(*q.ask) == own; };
-    return own != 0 && continued_.all_of(is_own) && new_.all_of(is_own) &&
-           std::all_of(slots_.begin(), slots_.end(), [own](const auto& s) { return s.second.chain == own; });
+    const auto is_own = [own = chain_tag(ask)](const queued_ask& q) { return chain_tag(*q.ask) == own; };
+    return has_all_slots(chain_tag(ask)) && continued_.all_of(is_own) && new_.all_of(is_own);
   }
-  bool waits_for_own_chain(const queued_ask& q) const { return q.came_alone && is_alone(*q.ask); }
+  bool waits_for_own_chain(const queued_ask& q) const { return q.came_alone && has_all_slots(chain_tag(*q.ask)); }
 
   void add_to_queue(ask_queue& queue, queued_ask q, std::int64_t now_us) {
     queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);

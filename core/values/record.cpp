@@ -34,6 +34,9 @@ field_list checked_fields(field_list (*list)(), const detail::struct_info& of) {
                              std::to_string(s.members) + " members; add a field<…> for each of the others, or it is never stored");
   };
   require(of);
+  if (const auto& own = offsets[of.type]; of.members > 0 && offsets.size() == 1 && *own.begin() > 0)  // bases come first in memory
+    throw std::logic_error("fields() of '" + cpp_name(*of.type) +
+                           "' lists no member of its base class; add a field<…> for each, or it is never stored");
   for (const auto& f : fields)
     if (f.member_of != nullptr) require(*f.member_of);
   return fields;

@@ -124,6 +124,7 @@ std::vector<std::string> chosen_limits(const actors::runtime_settings& chosen, c
   add("runtime.askTimeoutMs", chosen.ask_time_limit.count(), usual.ask_time_limit.count());
   add("runtime.mailboxMax", chosen.mailbox_max, usual.mailbox_max);
   add("runtime.activeMax", static_cast<std::int64_t>(chosen.active_max), static_cast<std::int64_t>(usual.active_max));
+  add("node.partitions", chosen.partitions, usual.partitions);
   add("runtime.idleMs", chosen.idle.count(), usual.idle.count());
   add("runtime.restartIntensity", chosen.restart_intensity, usual.restart_intensity);
   for (const auto& c : system.contexts) {
@@ -138,6 +139,7 @@ std::vector<std::string> chosen_limits(const actors::runtime_settings& chosen, c
     add(section + "maxConcurrent", own.bulkhead.concurrent_max, bulkhead.concurrent_max);
     add(section + "maxQueued", own.bulkhead.queued_max, bulkhead.queued_max);
     add(section + "callTimeoutMs", own.bulkhead.call_timeout.count(), bulkhead.call_timeout.count());
+    add(c.name + ".ratePerSecond", own.service.rate_per_second, 0);
     add(section + "openMs", own.bulkhead.open_time.count(), bulkhead.open_time.count());
   }
   for (const auto& s : system.settings)

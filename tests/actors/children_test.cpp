@@ -64,7 +64,7 @@ TEST_CASE("children: in every layout, parents and requests never take the same n
     CHECK(children[0].collection == "visits");
     CHECK(parents.emplace(children[0].id, ann).second);
     for (std::uint64_t home = 0; home < 2; ++home)
-      CHECK(parents.emplace(all.shard_of("visit", home).ask("visit", {}, walk_in{"Cy"}).resource.id, 0).second);
+      CHECK(parents.emplace(all.shard_of("visit", home).ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{})).resource.id, 0).second);
     all.intercepts = {};
     if (round == 1) all.crash();
     if (round == 2) all.restore(all.size() == 1 || in.is_split ? all.size() : 3);
@@ -84,17 +84,24 @@ TEST_CASE("children: given a message to a number that no parent has allocated, t
   };
   testing::stepped_shards all(declaration({.more = stray}), {}, {1, true});
   all.run_until_idle();
-  REQUIRE(all.shard_of("visit").ask("visit", {}, walk_in{"Cy"}).resource.id == 2);
+  REQUIRE(all.shard_of("visit").ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{})).resource.id == 2);
   all.shard_of("member").ask("member", {}, join{"Ann", 1});
   all.wait(1s);
   CHECK(all.rows<visit>("visit").size() == 1);
   CHECK(all.rows_in(storage::table::deadletters) == 1);
 }
 
+TEST_CASE("children: a request cannot create one that names a parent") {
+  testing::stepped_node n(with_walk_ins());
+  n.run_until_idle();
+  const auto answer = n.ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{1}));
+  CHECK_THAT(answer.refused.value().detail, Contains("Only its parent can create a visit"));
+}
+
 TEST_CASE("children: given a number that is in use, then the creation becomes a dead letter and changes nothing") {
   testing::stepped_node n(with_walk_ins(), {.choose_number = [](const auto&) { return 1U; }});
   n.run_until_idle();
-  n.ask("visit", {}, walk_in{"Cy"});
+  n.ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{}));
   n.ask("member", {}, join{"Ann", 1});
   n.ask("member", 1, check_in{});
   n.advance(20ms);

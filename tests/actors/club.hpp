@@ -39,7 +39,7 @@ struct checked_in : event<"CheckedIn", name> {};
 
 struct visit : state<"visit", member_id, name, points> {};
 struct begin_visit : command<"begin_visit", member_id> {};
-struct walk_in : command<"walk_in", name> {};
+struct walk_in : command<"walk_in", name, member_id> {};
 struct add_guest : command<"add_guest", name> {};
 struct sum_points : command<"sum_points"> {};
 struct visit_began : event<"VisitBegan", member_id> {};
@@ -57,7 +57,7 @@ inline result<outcome> decide(const member&, const spend_at& c, const given&) { 
 inline result<outcome> decide(const member& s, const double_points&, const given&) { return record_event<doubled>(points{2 * s.points}); }
 inline result<outcome> decide(const member& s, const check_in&, const given&) { return record_event<checked_in>(s); }
 inline result<outcome> decide(const visit&, const begin_visit& c, const given&) { return record_event<visit_began>(c); }
-inline result<outcome> decide(const visit&, const walk_in& c, const given&) { return record_event<guest_added>(c); }
+inline result<outcome> decide(const visit&, const walk_in& c, const given&) { return record_event<guest_added>(c).also<visit_began>(c); }
 inline result<outcome> decide(const visit&, const add_guest& c, const given&) { return record_event<guest_added>(c); }
 inline result<outcome> decide(const visit&, const sum_points&, const given& g) {
   points sum;

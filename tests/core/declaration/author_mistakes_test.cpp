@@ -32,7 +32,14 @@ struct with_own_member : state<"with_own_member", balance, removed_fields<"note"
   std::int64_t withdrawn = 0;
 };
 
+struct with_forgotten_base : balance {
+  std::int64_t cash = 0;
+  static field_list fields() { return {field<&with_forgotten_base::cash>("cash")}; }
+};
+struct with_such_a_part : state<"account", with_forgotten_base> {};
+
 TEST_CASE("mistakes: a member that fields() leaves out is refused at any depth") {
+  CHECK_THROWS_WITH(type_of<with_such_a_part>(), Contains("with_forgotten_base' lists no member of its base class"));
   const auto names_limits = Contains("fields() of 'crema::author_mistakes::limits' lists 2 of its 3 members; add a field<…>");
   CHECK_THROWS_WITH(type_of<with_part>(), names_limits);
   CHECK_THROWS_WITH(type_of<with_hidden_part>(), names_limits);
