@@ -107,6 +107,8 @@ furniture configure_system(const workload& s, std::uint64_t seed, const fault_li
     own.bulkhead.queued_max = static_cast<std::uint32_t>(random.between(0, 3));
     own.bulkhead.call_timeout = milliseconds(random.between(5, 200));
     own.bulkhead.open_time = milliseconds(random.between(5, 500));
+    // Unlike a fault, the delay never ends. It must leave a chain the time to take its asks through one slot.
+    own.slow_max = std::min(own.slow_max, std::min(own.bulkhead.call_timeout, n.ask_time_limit) / 4);
   }
   f.ask_one_in = 4 + random.below(30);
   f.commit_one_in = 2 + random.below(30);

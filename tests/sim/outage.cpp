@@ -5,8 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "actors/supervision/services.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/queries/settlement.hpp"
+#include "storage/layout/lineage.hpp"
 #include "testkit/sim/asked.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/simulation.hpp"
@@ -57,6 +59,7 @@ class outage_run {
     site_->heal();
     come_to_rest("after the snapshot");
     keep_busy();
+    for (int left = 5; left > 0 && !is_known_since_its_start(victim); --left) keep_busy();
     site_->kill_microservice(victim);
     const auto numbers_before = known_.made;
 
@@ -145,7 +148,20 @@ class outage_run {
     come_to_rest("after the restart of '" + name + "'");
   }
 
-  // If all nodes start anew, only what they have stored can tell. Each has greeted the others since the snapshot.
+  // Whether another microservice has stored that this one has made records. Otherwise nobody could notice their loss.
+  bool is_known_since_its_start(shard_id microservice) {
+    const auto all = site_->acting();
+    const auto own = system_.contexts[system_.microservices[microservice].front()].microservice.shards(total_shards(system_, 1));
+    for (auto* const shard : all)
+      for (auto* const partner : all) {
+        const auto number = shard->shared().settings.place.shard;
+        if (!own.contains(number) || own.contains(partner->shared().settings.place.shard)) continue;
+        if (storage::read_partner_lineage(*partner->shared().store.read(), number).last().end > shard->shared().first_sequence) return true;
+      }
+    return false;
+  }
+
+  // If all nodes start anew, only what they have stored can tell.
   void await_refusal(shard_id victim, microservice_disks& disks) {
     if (random_.one_in(2))
       for (auto& m : site_->cluster()->machines()) site_->cluster()->kill(m);
