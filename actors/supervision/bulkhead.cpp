@@ -192,17 +192,16 @@ class bulkhead : public supervisor {
   void note_admitted(const delivery& ask) { admitted_entry(chain_tag(ask)) = chain_tag(ask); }
   bool was_admitted(const delivery& ask) { return ask.chain() && admitted_entry(chain_tag(ask)) == chain_tag(ask); }
 
-  // Not if other shards of the node have taken some: they give them back.
-  bool has_all_slots(std::uint64_t chain) const {
-    return chain != 0 && slots_.size() >= settings_.concurrent_max &&
-           std::all_of(slots_.begin(), slots_.end(), [chain](const auto& s) { return s.second.chain == chain; });
+  bool has_only_slots_of(const delivery& ask) const {
+    return std::all_of(slots_.begin(), slots_.end(), [own = chain_tag(ask)](const auto& s) { return s.second.chain == own; });
   }
-  // Whether only the asks of its own chain have slots or wait for one.
+  // Whether only the asks of its own chain have slots or wait for one, also in the other shards of the node.
   bool is_alone(const delivery& ask) const {
     const auto is_own = [own = chain_tag(ask)](const queued_ask& q) { return chain_tag(*q.ask) == own; };
-    return has_all_slots(chain_tag(ask)) && continued_.all_of(is_own) && new_.all_of(is_own);
+    return ask.chain() && slots_.size() >= settings_.concurrent_max && has_only_slots_of(ask) && continued_.all_of(is_own) &&
+           new_.all_of(is_own);
   }
-  bool waits_for_own_chain(const queued_ask& q) const { return q.came_alone && has_all_slots(chain_tag(*q.ask)); }
+  bool waits_for_own_chain(const queued_ask& q) const { return q.came_alone && has_only_slots_of(*q.ask); }
 
   void add_to_queue(ask_queue& queue, queued_ask q, std::int64_t now_us) {
     queue_deadline_ms_ = std::min(queue_deadline_ms_, latest_start_us(q, now_us) / 1000 + 1);
@@ -258,7 +257,9 @@ class bulkhead : public supervisor {
     auto& d = *q.ask;
     if (!restarts_.empty())
       if (const auto p = shared_.locations.lane_of(d.to).partition; restarts_.contains(p)) return await_restart(std::move(q), p, now_us);
-    if (!breaker_.admit(now_us / 1000)) return refuse(q, circuit_is_open(now_us));
+    const bool continues_probe = breaker_.state() == circuit_state::half_open && d.chain() && chain_tag(d) == last_started_chain_;
+    if (!breaker_.admit(now_us / 1000) && !continues_probe) return refuse(q, circuit_is_open(now_us));
+    last_started_chain_ = chain_tag(d);
     if (q.has_waited) shared_.spans.record_queue(d, q.since_us, now_us, false);
     admission_.on_started(now_us);
     const auto number = ++numbers_;
@@ -462,6 +463,7 @@ class bulkhead : public supervisor {
   ask_queue continued_, new_;  // asks that continue work are served first
   // The tags of the latest chains that got a slot or a place in a queue. One that is forgotten only competes again.
   std::array<std::uint64_t, 251> admitted_{};
+  std::uint64_t last_started_chain_ = 0;  // its tag
 
   boost::unordered_flat_map<std::uint64_t, call> calls_;
   boost::unordered_flat_map<std::uint64_t, slot> slots_;  // by aggregate

@@ -7,9 +7,9 @@
 // A slot stands for an aggregate that is at work. All calls to one aggregate share it, and it is held until their work ends, also after
 // their callers have timed out. In a microservice, the shards that a node leads share one limit, so each further node adds slots.
 //
-// A chain is admitted as a whole: once it has got a slot or a place in the queue, its further asks may exceed the queue's length. Otherwise
-// each of many chains could get a part of its asks in, abort, and repeat that for ever. If a chain has the bulkhead to itself, and its asks
-// still cannot start in time, that is no overload. It times out, which counts as a failed attempt of a durable message.
+// A chain is admitted as a whole: once one of its asks is, the others may exceed the queue's length, and the probes of a half-open circuit.
+// Otherwise each chain could get a part of its asks in, abort, and repeat that for ever. If a chain has the bulkhead to itself, and its
+// asks still cannot start in time, that is no overload. It times out, which counts as a failed attempt of a durable message.
 //
 // The circuit judges only the partner's own time: not the wait in a mailbox, and not the time or the failure of the partner's partners. A
 // crash of a partition counts as a failed call, and so does a refusal while every slot is held by a call that has timed out.

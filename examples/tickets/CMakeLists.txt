@@ -4,11 +4,6 @@ project(tickets LANGUAGES CXX)
 
 find_package(Crema 0.1.0 REQUIRED)
 
-find_program(MOLD mold)  # a faster linker
-if(MOLD)
-  add_link_options(-fuse-ld=mold)
-endif()
-
 file(GLOB sources CONFIGURE_DEPENDS src/*.cpp)
 add_library(tickets_domain STATIC ${sources})
 target_include_directories(tickets_domain PUBLIC src)
@@ -21,5 +16,9 @@ target_link_libraries(tickets PRIVATE tickets_domain)
 add_executable(tickets_tests tests/tests.cpp)
 target_compile_options(tickets_tests PRIVATE -O0)
 target_link_libraries(tickets_tests PRIVATE tickets_domain Crema::testing)
+find_program(MOLD mold)  # a faster linker. The program would keep unused libraries with it
+if(MOLD)
+  target_link_options(tickets_tests PRIVATE -fuse-ld=mold)
+endif()
 enable_testing()
 add_test(NAME tickets_tests COMMAND tickets_tests)

@@ -199,9 +199,9 @@ struct bank : testing::stepped_shards {
     run_until_idle();
     return sent;
   }
-  void slow_down_accounts() {
+  void delay_accounts(std::chrono::milliseconds by = 60ms) {
     auto& of_accounts = (*this)[0].shared().contexts[0].settings;
-    of_accounts.slow_min = of_accounts.slow_max = 60ms;
+    of_accounts.slow_min = of_accounts.slow_max = by;
   }
   void cut_off(shard_id shard) {
     intercepts = [shard](const actors::message_batch& b) { return b.from != b.to && (b.from == shard || b.to == shard); };
@@ -417,7 +417,7 @@ TEST_CASE("transactions: a busy bulkhead admits all asks of a chain, or none") {
   actors::runtime_settings tiny;
   tiny.contexts["account"].bulkhead = {.concurrent_max = 1, .queued_max = 1};
   bank b(1, tiny);
-  b.slow_down_accounts();
+  b.delay_accounts();
   b.begin(5, changing(0, {change(6, 1)}));
   b.pass(10ms);
   const auto admitted = b.begin(1, changing(0, {change_three(2, 1, 1)}));
@@ -428,13 +428,28 @@ TEST_CASE("transactions: a busy bulkhead admits all asks of a chain, or none") {
   CHECK(outcome_of(late) == "Too many requests wait for 'account'.");
 }
 
+TEST_CASE("transactions: a chain with more asks than a circuit has probes closes it") {
+  actors::runtime_settings settings;
+  settings.contexts["account"].bulkhead = {.call_timeout = 50ms, .consecutive_errors = 1, .open_time = 500ms, .half_open_probes = 2};
+  bank b(1, settings);
+  const auto& circuit = b[0].shared().contexts[0].bulkhead.state;
+  b.delay_accounts();
+  b.begin(1, changing(0, {change(2, 1)}));
+  b.pass(200ms);
+  REQUIRE(circuit == actors::circuit_state::open);
+  b.delay_accounts(0ms);
+  b.begin(1, changing(0, {change_three(2, 1, 1)}, 100ms));
+  CHECK(b.settle() == by_account{{2, 1}, {3, 1}, {4, 1}});
+  CHECK(circuit == actors::circuit_state::closed);
+}
+
 TEST_CASE("transactions: a chain that can never fit into a bulkhead fails with the limit's name, and is not retried for ever") {
   actors::runtime_settings tiny;
   auto& accounts = tiny.contexts["account"];
   accounts.bulkhead = {.concurrent_max = 1, .queued_max = 0, .call_timeout = 100ms};
   const bool is_nested = GENERATE(false, true);
   bank b(1, tiny);
-  if (!is_nested) b.slow_down_accounts();
+  if (!is_nested) b.delay_accounts();
   const auto too_much = is_nested ? forward(2, 3, 1) : change_three(2, 1, 1);
   const auto sent = b.begin(1, changing(0, {too_much}));
   b.pass(1s);
