@@ -42,7 +42,9 @@ class admission : public base_actor {
     const auto now_us = shared_.time.steady_us();
     if (queue_.empty()) begin_sample(now_us);
     const auto sender = r.request->sender;
-    if (queue_.size() >= control_.room_for_new_work(now_us, latest_start_us(r) - now_us, 1)) {
+    const auto wait_us = latest_start_us(r) - now_us;
+    const auto room = queue_.is_new(sender) ? control_.room_within(now_us, wait_us, 1) : control_.room_for_new_work(now_us, wait_us, 1);
+    if (queue_.size() >= room) {
       control_.on_refused(now_us, queue_.size());
       const auto displaced = queue_.displace_for(sender);
       shared_.dispatcher.refuse(*(displaced ? *displaced : r).request, too_many_waiting());

@@ -23,6 +23,11 @@ class fair_queue {
  public:
   std::size_t size() const noexcept { return size_; }
   bool empty() const noexcept { return size_ == 0; }
+  /// Whether others wait, and this sender does not. As in FQ-CoDel (RFC 8290), it must not suffer from the limit that their load has
+  /// caused.
+  bool is_new(process::sender_id sender) const {
+    return !empty() && (sender.has_budget() ? !of_others_.contains(sender.bits) : of_staff_.empty());
+  }
   bool all_of(const auto& holds) const {
     return std::ranges::all_of(of_staff_, holds) &&
            std::ranges::all_of(of_others_, [&](const auto& own) { return std::ranges::all_of(own.second, holds); });

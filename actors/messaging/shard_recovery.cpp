@@ -142,6 +142,7 @@ class shard_recovery : public base_actor {
       storage::put_lost_records(tx, first, resumes_at);
     };
     std::vector<append_request*> together;
+    together.reserve(all.size());
     for (auto& request : all) together.push_back(&request);
     if (!shared_.journal.append_all(together)) return quit();
     for (const auto& request : all) shared_.dispatcher.dispatch_all(*request.record);

@@ -173,8 +173,9 @@ class bulkhead : public supervisor {
     }
     const auto wait_us = latest_start_us(q, now_us) - now_us;
     const bool continues_work = q.ask->as<delivery::ask>().continues_work;
-    const bool has_room = continues_work ? continued_.size() < admission_.room_within(now_us, wait_us, slots_.size())
-                                         : continued_.size() + new_.size() < admission_.room_for_new_work(now_us, wait_us, slots_.size());
+    const auto room = continues_work || new_.is_new(q.ask->sender) ? admission_.room_within(now_us, wait_us, slots_.size())
+                                                                   : admission_.room_for_new_work(now_us, wait_us, slots_.size());
+    const bool has_room = continued_.size() + (continues_work ? 0 : new_.size()) < room;
     auto& queue = continues_work ? continued_ : new_;
     if (!was_admitted(*q.ask) && (!has_room || queued() >= settings_.queued_max)) {
       admission_.on_refused(now_us, queued());

@@ -16,7 +16,7 @@ namespace crema::sim::senders_test {
 
 enum class layout : std::uint8_t { one_node, shards, cluster, microservices };
 
-constexpr std::int64_t poisonous_amount = 666, load_ms = 3000, patience_ms = 8000;
+constexpr std::int64_t poisonous_amount = 666, patience_ms = 8000;
 constexpr int manager = 0, poisoner = 1, flooder = 2, first_honest = 3, honest_count = 5;
 
 result<outcome> run_buggy_rule(const actors::rule_call& call) {
@@ -49,7 +49,7 @@ class shop {
   }
 
   /// Returns how often each sender has got each status.
-  std::map<int, std::map<unsigned, int>> offer_load() {
+  std::map<int, std::map<unsigned, int>> offer_load(int load_ms) {
     auto& door = *site_->facades().at(random_.below(site_->facades().size()));
     door.shares = &shares_;
     std::vector<std::pair<int, exchange_ptr>> sent;
@@ -61,9 +61,12 @@ class shop {
     }
     const auto is_answered = [](const auto& one) { return one.second->answer.has_value(); };
     for (auto left_ms = patience_ms; !std::ranges::all_of(sent, is_answered); pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
-    std::map<int, std::map<unsigned, int>> statuses;
-    for (const auto& [sender, x] : sent) ++statuses[std::min(sender, first_honest)][x->answer->status];
     CHECK(found_.none());
+    std::map<int, std::map<unsigned, int>> statuses;
+    for (const auto& [sender, x] : sent) {
+      ++statuses[std::min(sender, first_honest)][x->answer->status];
+      if (sender >= first_honest && x->answer->status != 201) UNSCOPED_INFO(x->answer->body);
+    }
     return statuses;
   }
 
@@ -100,10 +103,11 @@ TEST_CASE("senders: beside one whose requests throw and one who floods, every ho
   const auto l = GENERATE(layout::one_node, layout::shards, layout::cluster, layout::microservices);
   const auto seed = GENERATE(range(testing::seeds(1).first, testing::seeds(1).second + 1));
   shop s(l, seed);
-  auto statuses = s.offer_load();
+  const int load_ms = l == layout::one_node ? 12'000 : 3000;  // a lasting flood shrinks the queue to one place
+  auto statuses = s.offer_load(load_ms);
   CAPTURE(l, seed, nlohmann::json(statuses).dump());
-  CHECK(statuses[first_honest] == std::map<unsigned, int>{{201, 15}});
-  CHECK(statuses[manager] == std::map<unsigned, int>{{201, 6}});
+  CHECK(statuses[first_honest] == std::map<unsigned, int>{{201, load_ms / 200}});
+  CHECK(statuses[manager] == std::map<unsigned, int>{{201, load_ms / 500}});
   CHECK((statuses[poisoner][429] > 0 && statuses[poisoner][201] == 0));
   CHECK((statuses[flooder][503] > 0 && statuses[flooder][201] > 0));
   CHECK_FALSE(s.has_opened_a_circuit());
