@@ -93,7 +93,8 @@ class serial_replay {
   void add_step(const storage::journal_record& r) {
     const auto& context = end_.system.contexts[r.subject.context];
     auto& h = history_of({r.subject.context, r.subject.id});
-    const auto [version, before] = *h.states.rbegin();
+    const auto version = h.states.rbegin()->first;
+    const auto before = h.states.rbegin()->second;
     h.states[version + r.events.size()] = folded(r.subject.context, before, r.events);
     const auto* const last = last_decision(r);
     if (last == nullptr) return found_.add("no rule has decided the events of ", step_name(r));
