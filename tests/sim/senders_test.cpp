@@ -54,13 +54,18 @@ class shop {
     door.shares = &shares_;
     std::vector<std::pair<int, exchange_ptr>> sent;
     for (std::int64_t at_ms = 0; at_ms < load_ms; at_ms += 5) {
-      const auto honest = first_honest + static_cast<int>(random_.below(honest_count));
+      const auto honest = first_honest + static_cast<int>(at_ms / 200 % honest_count);  // each orders once a second
       for (const auto& [sender, period_ms] : {std::pair(flooder, 5), {poisoner, 50}, {honest, 200}, {manager, 500}})
         if (at_ms % period_ms == 0) sent.emplace_back(sender, door.send(order_of(sender, sent.size() + 1)));
       pass_ms(5);
     }
     const auto is_answered = [](const auto& one) { return one.second->answer.has_value(); };
-    for (auto left_ms = patience_ms; !std::ranges::all_of(sent, is_answered); pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
+    const auto await_answers = [&] {
+      for (auto left_ms = patience_ms; !std::ranges::all_of(sent, is_answered); pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
+    };
+    await_answers();
+    sent.emplace_back(poisoner, door.send(order_of(poisoner, sent.size() + 1)));  // only now are all her failures known
+    await_answers();
     CHECK(found_.none());
     std::map<int, std::map<unsigned, int>> statuses;
     for (const auto& [sender, x] : sent) {
