@@ -117,6 +117,7 @@ std::vector<meta_entry> open_item_entries(const journal_record& r, shard_id hold
     part.messages.push_back(m);
   }
   std::vector<meta_entry> entries;
+  entries.reserve(parts.size());
   for (const auto& [conversation, part] : parts) entries.push_back(open_item_entry(part, holder, lost, system));
   return entries;
 }
