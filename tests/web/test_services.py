@@ -28,7 +28,9 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
     wait_until(lambda: node.get(first).json().get("paymentFailure"), what="the result")
 
     sandbox.faults()
-    page.get_by_role("button", name="Retry", exact=True).click()
+    retry = page.get_by_role("button", name="Retry", exact=True)
+    expect(retry).to_have_count(1)  # the page drops the resolved call with its next poll
+    retry.click()
     expect(page.get_by_text("Nothing is stuck.")).to_be_visible()
     wait_until(lambda: node.get(second).json().get("paymentUrl"), what="the payment page")
 
