@@ -78,9 +78,11 @@ std::optional<rejection> command_checks::objection(const delivery& d, const outc
 std::optional<rejection> command_checks::postcondition(const delivery& d, const outcome& o, const value& next) const {
   if (o.events.empty()) return state_.archived ? check_next_owner(d, next) : std::nullopt;  // the response would show the archived state
   if (auto why = check_next_owner(d, next)) return why;
-  if (context_.parent && state_.version == 0 && d.is<delivery::request>() && context_.placement_hash(next).value_or(0) != 0)
-    return rejection::invalid(
-        {}, "Only its parent can create a " + context_.resource->singular + " that has a parent; send the request there.");
+  // A child must live in its parent's shard, where an erasure looks for it. So it gets its parent only with its creation by that parent.
+  if (context_.parent && (d.is<delivery::request>() || !context_.creates_child(d.payload.type())))
+    if (const auto parent = context_.placement_hash(next).value_or(0); parent != 0 && parent != context_.placement_hash(state_.fields))
+      return rejection::invalid(
+          {}, "Only its parent can create a " + context_.resource->singular + " that has a parent; send the request there.");
   return context_.state->is_flat ? std::nullopt : exceeds_bounds(state_.fields, next);
 }
 

@@ -91,11 +91,13 @@ TEST_CASE("children: given a message to a number that no parent has allocated, t
   CHECK(all.rows_in(storage::table::deadletters) == 1);
 }
 
-TEST_CASE("children: a request cannot create one that names a parent") {
+TEST_CASE("children: a request cannot name a parent, neither with the creation nor later") {
   testing::stepped_node n(with_walk_ins());
   n.run_until_idle();
-  const auto answer = n.ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{1}));
-  CHECK_THAT(answer.refused.value().detail, Contains("Only its parent can create a visit"));
+  const auto of_member = compose<walk_in>(name{"Cy"}, member_id{1});
+  CHECK_THAT(n.ask("visit", {}, of_member).refused.value().detail, Contains("Only its parent can create a visit"));
+  const auto orphan = n.ask("visit", {}, compose<walk_in>(name{"Cy"}, member_id{})).resource.id;
+  CHECK_THAT(n.ask("visit", orphan, of_member).refused.value().detail, Contains("Only its parent can create a visit"));
 }
 
 TEST_CASE("children: given a number that is in use, then the creation becomes a dead letter and changes nothing") {
