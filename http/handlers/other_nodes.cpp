@@ -59,16 +59,18 @@ response naming_missing(response answer, shard_mask missing) {
 }
 
 // A report leaves out the shards that do not answer. `all`: what this node adds to it.
-response add_up(shard_answers answers, const request& now, json all = {}) {
+response add_up(const shard_answers& answers, const request& now, json all = {}) {
   // An earlier attempt may have removed it from only some shards, and a node can lead only those of which it has a replica.
   const bool may_be_absent = now.verb == method::remove || now.path().ends_with("/lead");
-  const auto is_absent = [&](const auto& a) { return may_be_absent && a && a->status == 404; };
-  if (!std::ranges::all_of(answers, is_absent)) std::ranges::replace_if(answers, is_absent, result(node_response{204, {}, {}, {}}));
-  if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers)) return render(*partial, now);
+  shard_mask unaffected;
+  for (std::size_t shard = 0; shard < answers.size(); ++shard)
+    unaffected[shard] = may_be_absent && answers[shard] && answers[shard]->status == 404;
+  if (unaffected.count() == answers.size()) unaffected.reset();
+  if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers, unaffected)) return render(*partial, now);
   const auto missing = missing_in(answers);
   const bool can_leave_out = is_reading(now.verb) && (missing.count() < answers.size() || !all.empty());
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {
-    if (missing[shard] && can_leave_out) continue;
+    if (unaffected[shard] || (missing[shard] && can_leave_out)) continue;
     if (!answers[shard]) return render(answers[shard].why(), now);
     const auto& a = *answers[shard];
     if (a.status == 204 || a.status >= 300) return as_it_came(a);

@@ -16,10 +16,11 @@ shard_result result_of_shard(const result<node_response>& answer) {
   return {is_certain ? completion::not_done : completion::unknown, document.value("detail", "")};
 }
 
-std::optional<problem> partial_change(const std::vector<result<node_response>>& answers) {
+std::optional<problem> partial_change(const std::vector<result<node_response>>& answers, shard_mask unaffected) {
   std::string done, others;
   bool is_known = true;
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+    if (unaffected[shard]) continue;
     const auto [outcome, detail] = result_of_shard(answers[shard]);
     is_known = is_known && outcome != completion::unknown;
     if (outcome == completion::done)

@@ -6,6 +6,7 @@
 
 #include "core/messages/completion.hpp"
 #include "core/ports/system_facade.hpp"
+#include "core/queries/stored.hpp"
 #include "http/message/problem.hpp"
 
 namespace crema::http {
@@ -17,7 +18,8 @@ struct shard_result {
 /// What a shard's answer proves about a change.
 shard_result result_of_shard(const result<node_response>& answer);
 
-/// `answers`: by shard. Nothing if every shard carried it out, or if none did for certain: then one answer speaks for all.
-std::optional<problem> partial_change(const std::vector<result<node_response>>& answers);
+/// `answers`: by shard. `unaffected`: shards that have nothing to change, whose answers do not count.
+/// Nothing if every other shard carried it out, or if none did for certain: then one answer speaks for all.
+std::optional<problem> partial_change(const std::vector<result<node_response>>& answers, shard_mask unaffected = {});
 
 }  // namespace crema::http

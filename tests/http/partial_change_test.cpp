@@ -28,6 +28,12 @@ TEST_CASE("partial change: given one shard that refused, then the answer names t
   CHECK(p.detail == "It was carried out in these shards: 0, 2. Shard 1: Ask again.");
 }
 
+TEST_CASE("partial change: a shard that has nothing to change has neither carried it out nor refused it") {
+  const auto absent = refused(rejection::not_found("No such node."));
+  CHECK_FALSE(partial_change({absent, refused(rejection::conflict("It has not caught up."))}, 0b01));
+  CHECK_FALSE(partial_change({absent, carried_out()}, 0b01));
+}
+
 TEST_CASE("partial change: given a rejection beside an unknown outcome, then the outcome is unknown") {
   const auto lost = rejection::outcome_unknown("No answer came");
   for (const auto& unknown : {result<node_response>(lost), refused(lost), refused(rejection::internal("A bug."))})
