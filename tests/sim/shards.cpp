@@ -353,13 +353,21 @@ class replicated_shards final : public shard_site {
     next_read_.continue_after(page);
     next_read_.trail.reset();  // the next read may be at another node
   }
-  void check_events_read() {
+  std::set<std::uint64_t> recorded_offsets() {
     std::set<std::uint64_t> recorded;
     for (shard_id shard = 0; shard < shards_; ++shard)
       for (const auto& r : read_journal(*actors_of(shard)->disk(), people_who_call()))
         for (std::size_t i = 0; i < r.events.size(); ++i) recorded.insert((r.sequence + i) * shards_ + shard);
+    return recorded;
+  }
+  void check_events_read() {
     const auto is_read = [&](std::uint64_t offset) { return offset < next_read_.position().from_in(offset % shards_); };
-    await([&] { return std::ranges::all_of(recorded | std::views::reverse, is_read) ? "" : "a reader of events is held back"; });
+    std::set<std::uint64_t> recorded;
+    // A node may still be forwarding a command, so the journals can grow while the reader catches up.
+    for (auto latest = recorded_offsets(); latest != recorded; latest = recorded_offsets()) {
+      recorded = std::move(latest);
+      await([&] { return std::ranges::all_of(recorded | std::views::reverse, is_read) ? "" : "a reader of events is held back"; });
+    }
     std::vector expected(recorded.begin(), recorded.end());
     if (next_read_.may_be_partial)  // only each shard has an order
       for (auto* const offsets : {&expected, &offsets_read_})
