@@ -2,7 +2,6 @@
 
 import base64
 import contextlib
-import functools
 import http.server
 import json
 import re
@@ -15,7 +14,7 @@ import time
 import pytest
 import requests
 
-from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, id_of, order_body, run, total, wait_until
+from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, id_of, order_body, run, run_ok, total, wait_until
 from people import make_token
 from restarts import SOCKET_PARENT
 from samples import SYSTEMS as SAMPLES
@@ -23,16 +22,6 @@ from samples import SYSTEMS as SAMPLES
 SYSTEMS = {"cafeteria": {"customer", "barista"}, "hotel": {"guest", "host"}, "rewards": {"customer"},
            "breakfast": {"customer", "rider"}, "preorder": {"customer"}}
 MINE, OTHERS = "01011111111", "01022222222"
-
-
-@pytest.fixture(scope="module")
-def secrets(tmp_path_factory):
-    return tmp_path_factory.mktemp("secrets")
-
-
-@pytest.fixture
-def token(secrets):
-    return functools.partial(make_token, secrets)
 
 
 class Caller:
@@ -53,12 +42,6 @@ class Caller:
 
     def patch(self, path, **options):
         return self.request("PATCH", path, **options)
-
-
-@pytest.fixture
-def serve(make_node, secrets, token):
-    token("nobody")  # creates the keys
-    return lambda system="cafeteria", **settings: make_node({"security.keysFile": secrets / "tokens.json", **settings}, system=system)
 
 
 def test_a_customer_has_what_is_hers_and_learns_of_nothing_else(serve, token):
@@ -523,8 +506,7 @@ def test_a_machine_comes_with_a_key_until_it_is_replaced(make_node, tmp_path):
     machines = tmp_path / "machines.json"
 
     def key():
-        made = run("key", machines, "till-3", "--role", "barista", "--days", "30")
-        assert made.returncode == 0, made.stderr
+        made = run_ok("key", machines, "till-3", "--role", "barista", "--days", "30")
         return made.stdout.strip()
     first = key()
     node = make_node({"security.machinesFile": machines})

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from crema import Node, id_of, run, wait_until
+from crema import Node, id_of, run, run_ok, wait_until
 
 FIRST = {
     "cafeteria": ("orders", {"phoneNumber": "01012345678", "productName": "coffee", "qty": 2, "amt": 1000}),
@@ -125,7 +125,6 @@ def test_data_is_kept_by_system_and_opens_alone(house):
     order = id_of(house.post("/cafeteria/orders", json=FIRST["cafeteria"][1]).headers["Location"])
     house.kill9()
     for system in FIRST:
-        said = run("verify", "--system", system, "--data", house.data / system)
-        assert said.returncode == 0, said.stdout + said.stderr
+        run_ok("verify", "--system", system, "--data", house.data / system)
     house.start()
     assert house.get(f"/cafeteria/orders/{order}").status_code == 200

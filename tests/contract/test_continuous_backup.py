@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from cluster import Cluster, place_with_key
-from crema import all_rows, await_backup, backup_health, books_balance, nothing_under_way, place, run, wait_until
+from crema import all_rows, await_backup, backup_health, books_balance, nothing_under_way, place, run, run_ok, wait_until
 from erasure import SMALL_FILES, files_with, forget
 from s3 import put, s3_server
 
@@ -175,8 +175,7 @@ def test_an_erasure_makes_no_gap_and_every_restore_forgets(make_node, directory,
     node.stop()
     assert len(list(directory.glob("*/shard-0/bases/*-*"))) == 1
     for name in ("whole", "truncated"):
-        said = run("restore", directory, "--data", tmp_path / name, "--set", f"data.logSegmentBytes={1 << 20}")
-        assert said.returncode == 0, said.stderr
+        run_ok("restore", directory, "--data", tmp_path / name, "--set", f"data.logSegmentBytes={1 << 20}")
         assert not files_with(tmp_path / name, "98765432") and bool(files_with(tmp_path / name, "11112222")) == (name == "whole")
         for later in set(directory.glob("*/*/commits/*-*")) - before:
             later.unlink()

@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from crema import BINARY, Node, nothing_under_way, order_body, place, run, total, wait_until
+from crema import BINARY, Node, nothing_under_way, order_body, place, run, run_ok, total, wait_until
 
 MIB = 1024 * 1024
 REFUSAL_DEADLINE_S = 60
@@ -280,8 +280,7 @@ def test_a_read_only_medium_is_verified_and_restored_from(make_node, mounted, tm
     subprocess.run(["mount", "-o", "remount,bind,ro", medium], check=True)
     with pytest.raises(OSError):
         (medium / "probe").touch()
-    verified = run("verify", "--data", medium)
-    assert verified.returncode == 0, verified.stderr
+    run_ok("verify", "--data", medium)
     assert run("restore", medium, "--data", tmp_path / "restored").returncode == 0
     assert total_of(tmp_path / "restored") == 5
     assert sorted(p.name for p in copy.iterdir()) == before

@@ -123,14 +123,9 @@ def test_a_stale_if_match_is_412(node):
     assert node.get(f"/orders/{order_id}").json()["status"] == "Ordered"
 
 
-@pytest.mark.parametrize("content_type", ["text/plain", "application/x-www-form-urlencoded", "application/jsonp", "application/json;charset=latin1"])
+@pytest.mark.parametrize("content_type", [None, "text/plain", "application/x-www-form-urlencoded", "application/jsonp", "application/json;charset=latin1"])
 def test_a_body_that_is_not_declared_as_json_is_415(node, content_type):
     is_problem(post(node, b'{"phoneNumber":"1"}', content_type), 415, "/orders")
-
-
-def test_a_body_without_a_content_type_is_415(node):
-    answer = node.session.post(node.base + "/orders", data=b"{}", headers={"Content-Type": None}, timeout=20)
-    is_problem(answer, 415)
 
 
 @pytest.mark.parametrize("content_type", ["application/json", "application/json; charset=utf-8", "APPLICATION/JSON", "application/hal+json", "application/merge-patch+json"])

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from crema import Node, all_events, drink_of, nothing_under_way, place, run, set_status, wait_until
+from resources import are_events
 
 NDJSON = {"Accept": "application/x-ndjson"}
 SSE = {"Accept": "text/event-stream"}
@@ -61,12 +62,8 @@ def test_each_line_is_one_event(told):
     answer = told.get("/events", headers=NDJSON)
     assert answer.headers["Content-Type"].startswith("application/x-ndjson")
     events = [json.loads(line) for line in answer.text.splitlines()]
-    for e in events:
-        assert {"eventType", "timestamp", "offset", "traceId", "context"} <= e.keys()
-        assert re.fullmatch(r"\d{14}", e["timestamp"])
-        assert re.fullmatch(r"[0-9a-f]{32}", e["traceId"])
-    offsets = [e["offset"] for e in events]
-    assert offsets == sorted(set(offsets)) and offsets[0] >= 1
+    are_events(events)
+    assert events[0]["offset"] >= 1
     counts = {t: sum(e["eventType"] == t for e in events) for t in {e["eventType"] for e in events}}
     assert counts == {"Ordered": 2, "PaymentApproved": 2, "SaleCounted": 2, "DrinkOrdered": 2, "Receipted": 1, "OrderCanceled": 1, "DrinkCanceled": 1,
                       "PaymentCanceled": 1, "SaleUncounted": 1}
@@ -259,13 +256,3 @@ def test_the_history_of_one_aggregate_as_live_updates(told):
         assert json.loads(canceled["data"])["eventType"] == "OrderCanceled"
     with Sse(told, f"/orders/{order_id}/events", **{"Last-Event-ID": str(int(canceled["id"].split("-")[1]) - 1)}) as stream:
         assert json.loads(stream.next()["data"])["eventType"] == "OrderCanceled"
-
-
-def test_offsets_and_events_outlive_a_crash(make_node):
-    fresh = make_node()
-    for _ in range(10):
-        place(fresh)
-    before = all_events(fresh, context="order")
-    fresh.kill9()
-    fresh.start()
-    assert all_events(fresh, context="order") == before

@@ -108,8 +108,7 @@ def test_a_slow_payment_is_slow_and_counted(node, phone):
     assert fired(node, fault) >= 1
     line = next(text for text in node.get("/actuator/prometheus").text.splitlines() if text.startswith('crema_faults_fired_total{kind="slow"}'))
     assert float(line.split()[-1]) >= 1
-    assert "an injected fault fired" in (node.data / "logs" / "crema.log").read_text() or wait_until(
-        lambda: "an injected fault fired" in (node.data / "logs" / "crema.log").read_text(), what="the line in the log")
+    wait_until(lambda: "an injected fault fired" in (node.data / "logs" / "crema.log").read_text(), what="the line in the log")
 
 
 def test_a_payment_that_throws_fails_the_order_and_keeps_nothing(node, phone):
@@ -188,15 +187,12 @@ def test_a_node_that_is_killed_or_whose_disk_fails_recovers_what_it_answered(mak
     assert run("verify", "--data", node.data).returncode == 0
 
 
-def test_every_system_has_its_own_under_all(tmp_path):
-    node = Node(tmp_path, SETTINGS, system="--all").start()
-    try:
-        assert node.post("/hotel/actuator/faults", json={"target": "book->pay", "kind": "drop"}, headers=TOKEN).status_code == 201
-        assert len(node.get("/hotel/actuator/faults", headers=TOKEN).json()) == 1
-        assert node.get("/cafeteria/actuator/faults", headers=TOKEN).json() == []
-        assert node.get("/actuator/faults", headers=TOKEN).status_code == 404
-    finally:
-        node.kill9()
+def test_every_system_has_its_own_under_all(make_node):
+    node = make_node(SETTINGS, system="--all")
+    assert node.post("/hotel/actuator/faults", json={"target": "book->pay", "kind": "drop"}, headers=TOKEN).status_code == 201
+    assert len(node.get("/hotel/actuator/faults", headers=TOKEN).json()) == 1
+    assert node.get("/cafeteria/actuator/faults", headers=TOKEN).json() == []
+    assert node.get("/actuator/faults", headers=TOKEN).status_code == 404
 
 
 def test_a_shard_that_is_no_number_is_refused(node):

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
-from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, set_status, total, wait_until
+from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, run_ok, set_status, total, wait_until
 from erasure import SMALL_FILES, answers_with, files_of_nodes_with, files_with, forget
 
 HIS, OTHERS = "01098765432", "01011112222"
@@ -17,8 +17,7 @@ HIS_DIGITS = HIS[3:]
 
 
 def verify(data):
-    checked = run("verify", "--data", data)
-    assert checked.returncode == 0, checked.stdout + checked.stderr
+    run_ok("verify", "--data", data)
 
 
 def last_erasure(node):

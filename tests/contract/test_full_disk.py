@@ -5,7 +5,7 @@ import shutil
 
 import requests
 
-from crema import START_DEADLINE_S, free_port, nothing_under_way, order_body, place, run, total, wait_until
+from crema import START_DEADLINE_S, free_port, nothing_under_way, order_body, place, run, run_ok, total, wait_until
 
 MIB = 1024 * 1024
 RESERVE = 4 * MIB
@@ -56,8 +56,7 @@ def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node
     node.restart()
     assert total(node, "orders") == placed + 1
     node.stop()
-    report = run("verify", "--data", node.data)
-    assert report.returncode == 0, report.stdout
+    run_ok("verify", "--data", node.data)
 
 
 def test_near_the_maps_limit_callers_are_refused_also_after_a_restart_and_a_higher_limit_lets_them_in(make_node):

@@ -7,7 +7,7 @@ import socket
 import pytest
 
 from cluster import Cluster, back_up, leader_of_three_shards
-from crema import all_events, nothing_under_way, place, run, wait_until
+from crema import all_events, nothing_under_way, place, run, run_ok, wait_until
 
 
 def take(node, group, **parameters):
@@ -148,8 +148,7 @@ def test_a_restore_keeps_the_places_of_groups(make_node):
     assert run("verify", "--data", node.data).returncode == 0
     for more, expected in [([], [3]), (["--to", first], [])]:
         restored = make_node(started=False)
-        done = run("restore", node.data, "--data", restored.data, *more)
-        assert done.returncode == 0, done.stderr
+        run_ok("restore", node.data, "--data", restored.data, *more)
         assert acknowledge(restored.start(), "billing", receipt) == 410
         assert ids(read_to_the_end(restored, "billing")) == expected
 

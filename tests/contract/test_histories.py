@@ -3,7 +3,7 @@
 import shutil
 
 from cluster import Cluster, an_order_in_each_shard, back_up, read_as_a_group
-from crema import nothing_under_way, place, run, set_status
+from crema import nothing_under_way, place, run, run_ok, set_status
 
 
 def end_of(node):
@@ -47,8 +47,7 @@ def test_after_a_recovery_readers_begin_anew_and_a_group_misses_no_new_order(tmp
     # As on a survivor whose replica of one shard was behind.
     shutil.rmtree(node.data / "shard-1")
     shutil.move(tmp_path / "behind", node.data / "shard-1")
-    recovered = run("recover", "--yes", "--data", node.data)
-    assert recovered.returncode == 0, recovered.stderr
+    run_ok("recover", "--yes", "--data", node.data)
     assert run("verify", "--data", node.data).returncode == 0
     node.start()
     for phone in new:

@@ -43,10 +43,6 @@ def test_another_key_is_another_order(node, phone):
     assert first.headers["Location"] != second.headers["Location"]
 
 
-def test_without_a_key_every_post_is_an_order(node, phone):
-    assert place(node, phone) != place(node, phone)
-
-
 @pytest.mark.parametrize("spelled", [
     '{{ "amt": 1000, "qty": 2,\n"productName": "coffee", "phoneNumber": "{0}" }}',
     '{{"phoneNumber":"{0}","productName":"coff\\u0065e","qty":2.0,"amt":1e3}}',

@@ -164,7 +164,7 @@ def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     segment.write_bytes(spoilt)
 
     place_of_it = re.compile(re.escape(f"segment {segment} at offset ") + r"\d+")
-    for error in (refused(node), crema("verify", "--data", node.data).stderr):
+    for error in (node.refusal(), crema("verify", "--data", node.data).stderr):
         assert place_of_it.search(error) and "'crema recover'" in error, error
     before = sorted(node.data.rglob("*"))
     said = crema("recover", "--data", node.data)
@@ -185,12 +185,6 @@ def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     node.stop()
 
 
-def refused(node):
-    with pytest.raises(AssertionError, match="crema ended with 1"):
-        node.start()
-    return node.tail()
-
-
 def test_a_log_that_lost_all_its_entries_is_not_taken_for_a_new_one(tmp_path):
     node = Node(tmp_path)
     node.start()
@@ -198,6 +192,6 @@ def test_a_log_that_lost_all_its_entries_is_not_taken_for_a_new_one(tmp_path):
     wait_until((node.data / "log" / "0000000000000002.log").exists, what="the segment that is made ahead")
     node.kill9()
     (node.data / "log" / "0000000000000001.log").unlink()
-    assert "0000000000000002.log at offset 0, which has no entry" in refused(node)
+    assert "0000000000000002.log at offset 0, which has no entry" in node.refusal()
     said = crema("recover", "--data", node.data)
     assert said.returncode != 0 and "--from" in said.stderr, said

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from crema import REPOSITORY, Node
+from crema import REPOSITORY
 
 pytestmark = pytest.mark.skipif(not (REPOSITORY / "web" / "package.json").exists(), reason="this tree has no pages")
 
@@ -57,15 +57,11 @@ def test_what_is_no_page_is_told(node):
     assert node.post("/ui/", json={}).status_code == 405
 
 
-def test_several_systems_have_their_own_pages(tmp_path):
-    house = Node(tmp_path, system="--all")
-    house.start()
-    try:
-        first = house.get("/", headers=BROWSER, allow_redirects=False).headers["Location"]
-        assert re.fullmatch(r"/\w+/ui/", first)
-        assert set(house.get("/").json()["_links"]) >= {"hotel", "rewards"}
-        page = house.get("/hotel/ui/")
-        assert 'data-system="hotel"' in page.text
-        assert all(path.startswith("/hotel/ui/") and house.get(path).status_code == 200 for path in files_of(page.text))
-    finally:
-        house.kill9()
+def test_several_systems_have_their_own_pages(make_node):
+    house = make_node(system="--all")
+    first = house.get("/", headers=BROWSER, allow_redirects=False).headers["Location"]
+    assert re.fullmatch(r"/\w+/ui/", first)
+    assert set(house.get("/").json()["_links"]) >= {"hotel", "rewards"}
+    page = house.get("/hotel/ui/")
+    assert 'data-system="hotel"' in page.text
+    assert all(path.startswith("/hotel/ui/") and house.get(path).status_code == 200 for path in files_of(page.text))

@@ -1,6 +1,6 @@
 """All spellings of a phone number identify one customer."""
 
-from crema import all_rows, mypages, nothing_under_way, order_body, place, run, wait_until
+from crema import all_rows, mypages, nothing_under_way, order_body, place, run, run_ok, wait_until
 from people import People
 
 SPELLINGS = ["010-1234-5678", "01012345678", "010 1234 5678", "+82 10-1234-5678"]
@@ -12,10 +12,8 @@ def sums(node):
 
 
 def restore(source, target, *options):
-    said = run("restore", source, "--data", target, *options)
-    assert said.returncode == 0, said.stderr
-    checked = run("verify", "--data", target)
-    assert checked.returncode == 0, checked.stdout + checked.stderr
+    said = run_ok("restore", source, "--data", target, *options)
+    run_ok("verify", "--data", target)
     return said.stdout
 
 

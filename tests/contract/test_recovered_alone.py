@@ -1,7 +1,7 @@
 """Nodes that keep running follow a shard that was recovered alone."""
 
 from cluster import Cluster, answered, place_with_key, read_as_a_group
-from crema import await_backup, nothing_under_way, run, total, wait_until
+from crema import await_backup, nothing_under_way, run_ok, total, wait_until
 from lost_changes import losing_changes
 from microservices import Microservices
 
@@ -53,13 +53,11 @@ def test_all_shards_are_backed_up_in_the_new_history_of_the_first(make_node, tmp
     place_and_back_up(100)
     before = history_at(second)
     first.stop()
-    recovered = run("recover", "--yes", "--data", first.data, "--shard", 0)
-    assert recovered.returncode == 0, recovered.stdout + recovered.stderr
+    run_ok("recover", "--yes", "--data", first.data, "--shard", 0)
     first.start()
     wait_until(lambda: history_at(second) == history_at(first) != before, 30, "the new history")
     cluster.wait_for_members(cluster.nodes)
     place_and_back_up(200)
     restored = make_node({"cluster.shards": 2}, started=False)
-    said = run("restore", backup, "--data", restored.data)
-    assert said.returncode == 0, said.stdout + said.stderr
+    run_ok("restore", backup, "--data", restored.data)
     assert total(restored.start(), "orders") == 16

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from crema import all_events, embedded, run, wait_until
+from crema import all_events, embedded, run_ok, wait_until
 from samples import SYSTEMS
 
 VERSIONS = ["0.1"]
@@ -20,8 +20,7 @@ def released(tmp_path, version, system):
 
 
 def offline(node, *arguments):
-    done = run(*arguments, "--data", node.data, "--system", node.system)
-    assert done.returncode == 0, done.stdout + done.stderr
+    run_ok(*arguments, "--data", node.data, "--system", node.system)
 
 
 def without_additions(now, then):

@@ -53,7 +53,8 @@ def test_get_answers_what_post_answered(node, phone):
     assert answer.headers["ETag"] == created.headers["ETag"]
 
 
-@pytest.mark.parametrize("path", ["/orders/99999999", "/orders/0", "/orders/-1", "/orders/x", "/orders/99999999999999999999", "/nothing", "/orders/1/nothing"])
+@pytest.mark.parametrize("path", ["/orders/99999999", "/orders/0", "/orders/-1", "/orders/x", "/orders/99999999999999999999", "/nothing", "/orders/1/nothing",
+                                  "/orders/search/findByNothing?x=1"])
 def test_unknown_paths_and_resources_are_404(node, path):
     assert node.get(path).status_code == 404
 
@@ -182,10 +183,6 @@ def test_a_finder_that_finds_nothing_answers_an_empty_array(node):
     body = answer.json()
     assert body["_embedded"]["payments"] == []
     assert body["_links"]["self"]["href"] == f"{node.base}/payments/search/findByOrderId?orderId=88888888"
-
-
-def test_an_unknown_finder_is_404(node):
-    assert node.get("/orders/search/findByNothing?x=1").status_code == 404
 
 
 def test_finders_see_what_the_answer_before_wrote(node, phone):

@@ -93,9 +93,7 @@ def test_three_shards_begin_a_new_cluster(tmp_path):
     node = cluster.nodes["n2"]
     del node.settings["cluster.join"]
     assert "because" not in restore(tmp_path / "backup", node.data)
-    try:
+    with cluster:
         cluster.start()
         wait_until(node.is_ready_or_dead, 30, "readiness")
         check_goes_on(node, *expected)
-    finally:
-        cluster.end()

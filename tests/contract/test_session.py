@@ -1,6 +1,5 @@
 """/session: browser sign-in with a token, and protection of the cookie against misuse."""
 
-import functools
 import json
 
 import pytest
@@ -8,26 +7,9 @@ import requests
 
 from browser import Browser
 from crema import ANSWER_DEADLINE_S, order_body, run
-from people import make_token
 
 MINE = "01011111111"
 NOBODY = {"asks": True, "signedIn": False, "issuer": False}
-
-
-@pytest.fixture(scope="module")
-def secrets(tmp_path_factory):
-    return tmp_path_factory.mktemp("secrets")
-
-
-@pytest.fixture
-def token(secrets):
-    return functools.partial(make_token, secrets)
-
-
-@pytest.fixture
-def serve(make_node, secrets, token):
-    token("nobody")  # creates the keys
-    return lambda system="cafeteria", **settings: make_node({"security.keysFile": secrets / "tokens.json", **settings}, system=system)
 
 
 def sign_in(node, token, at=""):
@@ -166,10 +148,3 @@ def test_each_system_has_a_session_of_its_own(make_node, secrets, token):
     assert browser.get("/cafeteria/drinks").status_code == 401
     # The revocation applies to all systems on the node.
     assert Browser(house.base).post("/hotel/session", json={"token": barista}).status_code == 401
-
-
-def test_no_other_site_shows_a_page_in_a_frame(node):
-    page = requests.get(node.base + "/ui/", headers={"Accept": "text/html"}, timeout=ANSWER_DEADLINE_S)
-    if page.status_code == 404:
-        pytest.skip("this binary was built without pages")
-    assert "frame-ancestors 'none'" in page.headers["Content-Security-Policy"]

@@ -155,7 +155,7 @@ def test_microservices_are_services_of_their_own_and_a_tree_has_the_marks_of_all
     system = Microservices(tmp_path, settings={"faults.enabled": "true", "http.managementToken": "drill", "trace.otlp.url": collector.url,
                                                "trace.otlp.intervalMs": 20})
     system.nodes["sale"].settings["trace.serviceName"] = "till"
-    try:
+    with system:
         gateway = system.start().gateway
         for target in ("payment", "drink"):
             assert gateway.post("/actuator/faults", json={"target": target, "kind": "crash", "count": 1}, headers=gateway.as_manager).ok
@@ -186,8 +186,6 @@ def test_microservices_are_services_of_their_own_and_a_tree_has_the_marks_of_all
         system.nodes["drink"].kill9()
         shown = wait_until(lambda: traced(system.nodes["sale"]), what="a trace without drink")
         assert shown.count("! crashed") == 1 and "Failures may be missing" in shown, shown
-    finally:
-        system.end()
 
 
 def test_what_is_left_reaches_the_collector_at_the_end(make_node, make_collector):

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from crema import order_body, run, wait_until
+from crema import order_body, run_ok, wait_until
 
 WICKED = "co\u202eff\u2066ee\u009b31m\u0085\u200f\u007f"
 SEEN = "co\\u202eff\\u2066ee\\u009b31m\\u0085\\u200f\\u007f"
@@ -15,8 +15,7 @@ def raw_in(text):
 
 
 def crema(node, *arguments):
-    done = run(*arguments, "--url", node.base)
-    assert done.returncode == 0, done.stderr
+    done = run_ok(*arguments, "--url", node.base)
     assert not raw_in(done.stdout) and not raw_in(done.stderr)
     return done.stdout
 

@@ -83,13 +83,6 @@ def to(receiver, **more):
     return {"notify.adapter": "webhook", "notify.webhookUrl": receiver.url, "notify.retryMinMs": 20, "notify.retryMaxMs": 100, **more}
 
 
-def test_a_notification_arrives_over_tls(make_node, receiver, certificate):
-    node = make_node(to(receiver, **{"notify.webhookCaFile": certificate[0]}))
-    place(node, "01044445555")
-    wait_until(lambda: receiver.taken, what="a notification at the receiver")
-    assert receiver.taken[0]["to"] == "01044445555"
-
-
 def test_a_receiver_that_is_not_trusted_gets_nothing_until_its_certificate_is_named(make_node, receiver, certificate):
     node = make_node(to(receiver))
     place(node, "01044445555")
@@ -98,7 +91,7 @@ def test_a_receiver_that_is_not_trusted_gets_nothing_until_its_certificate_is_na
     assert receiver.taken == []
     node.settings["notify.webhookCaFile"] = certificate[0]
     node.restart()
-    wait_until(lambda: receiver.taken, what="the notification at the receiver")
+    assert wait_until(lambda: receiver.taken, what="the notification at the receiver")[0]["to"] == "01044445555"
 
 
 def test_sighup_reads_the_certificates_again(make_node, receiver, certificate, tmp_path):

@@ -13,7 +13,7 @@ import threading
 
 import requests
 
-from crema import BINARY, PROGRAMS, books_balance, id_of, run, wait_until
+from crema import BINARY, PROGRAMS, books_balance, id_of, run_ok, wait_until
 
 RECENT = 300
 REPLAYED_MAX = 3000
@@ -165,8 +165,7 @@ def stopped_data(node):
 
 
 def verify(system, data, *more):
-    verified = run("verify", "--system", system, "--data", data, *more, binary=PROGRAMS.get(system, BINARY), timeout=120)
-    assert verified.returncode == 0, verified.stdout + verified.stderr
+    run_ok("verify", "--system", system, "--data", data, *more, binary=PROGRAMS.get(system, BINARY), timeout=120)
 
 
 def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped_data, refusals=frozenset()):

@@ -5,7 +5,7 @@ import collections
 import pytest
 
 from cluster import Cluster, answered
-from crema import Node, all_events, all_rows, nothing_under_way, wait_until_equal
+from crema import all_events, all_rows, nothing_under_way, wait_until_equal
 from microservices import Microservices
 from rounds import Story, kill_9_at_random_moments
 from test_cluster_crash import TOKEN, AsOneNode, backed_up_data
@@ -79,19 +79,13 @@ class AsOneProcess(AsOneNode):
         self.cluster.wait_until_whole()
 
 
-def test_one_process(tmp_path, rng, rounds):
-    node = Node(tmp_path, system="bank").start()
-    try:
-        kill_9_at_random_moments(node, Bank(has_one_shard=True), rng, 3 * rounds)
-    finally:
-        node.kill9()
+def test_one_process(make_node, rng, rounds):
+    node = make_node(system="bank")
+    kill_9_at_random_moments(node, Bank(has_one_shard=True), rng, 3 * rounds)
 
 
 @pytest.mark.parametrize("layout, adapter, shards, stop", [(Cluster, AsOneNode, 3, backed_up_data), (Microservices, AsOneProcess, 1, AsOneProcess.stop)],
                          ids=["cluster", "microservices"])
 def test_several_processes(tmp_path, rng, rounds, layout, adapter, shards, stop):
-    system = layout(tmp_path, "bank", {"http.managementToken": TOKEN, "cluster.shards": shards})
-    try:
+    with layout(tmp_path, "bank", {"http.managementToken": TOKEN, "cluster.shards": shards}) as system:
         kill_9_at_random_moments(adapter(system.start(), rng), Bank(shards == 1), rng, 3 * rounds, stop, refusals={503, 504})
-    finally:
-        system.end()

@@ -9,7 +9,7 @@ import pytest
 
 import network
 from cluster import NAMES, Cluster, answered, back_up
-from crema import BINARY, PROGRAMS, run
+from crema import BINARY, PROGRAMS, run_ok
 from rounds import kill_9_at_random_moments, verify
 from test_crash import Cafeteria
 
@@ -65,8 +65,7 @@ def backed_up_data(node):
     back_up(node.door, directory, "--token", TOKEN)
     node.stop()
     restored = directory.with_name("restored")
-    done = run("restore", directory, "--data", restored, binary=PROGRAMS.get(node.system, BINARY), timeout=120)
-    assert done.returncode == 0, done.stderr
+    run_ok("restore", directory, "--data", restored, binary=PROGRAMS.get(node.system, BINARY), timeout=120)
     return restored
 
 

@@ -11,7 +11,7 @@ import pytest
 import requests
 
 from cluster import Cluster, answered, back_up, from_all_shards, place_with_key, transfer_leadership
-from crema import ANSWER_DEADLINE_S, drink_of, mypages, order_body, place, run, total, wait_until
+from crema import ANSWER_DEADLINE_S, drink_of, mypages, order_body, place, run, run_ok, total, wait_until
 
 
 @pytest.fixture
@@ -71,8 +71,7 @@ def test_two_of_three_go_on_after_a_power_cut_of_all(cluster, phone):
     founder, *others = cluster.nodes.values()  # the cluster began with n1: the others were let in by changes of the members
     cluster.end()
     for node in cluster.nodes.values():
-        report = run("verify", "--data", node.data)
-        assert report.returncode == 0, report.stdout + report.stderr
+        run_ok("verify", "--data", node.data)
     for node in others:
         node.launch()
     wait_until(others[0].is_ready, 20, "readiness")
@@ -87,7 +86,7 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
     cluster = Cluster(tmp_path, settings={"data.reserveBytes": 4 * mib, "data.preallocateBytes": mib, "data.logSegmentBytes": 65536})
     full, other = cluster.nodes["n1"], cluster.nodes["n2"]
     full.data = small_disk / "data"
-    try:
+    with cluster:
         cluster.start()
         transfer_leadership(cluster, "n1", other)
         place(other, phone)
@@ -110,8 +109,6 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
         wait_until(lambda: run("cluster", "lead", "n1", "--url", other.base).returncode == 0, 20, "n1 may lead again")
         place(other, phone)
         assert total(full, "orders") == placed + 2
-    finally:
-        cluster.end()
 
 
 def test_a_leader_that_was_paused_finds_another_one_in_its_place(cluster, phone):
@@ -212,32 +209,22 @@ def test_another_number_of_shards_is_refused_and_changes_nothing(tmp_path, reque
     place_with_key(node.start())
 
 
-def test_a_new_node_with_another_number_of_shards_joins_once_that_is_corrected(tmp_path, request):
-    cluster = Cluster(tmp_path, settings={"cluster.shards": 3})
-    request.addfinalizer(cluster.end)
-    odd = cluster.nodes["n3"]
-    odd.settings["cluster.shards"] = 5
-    for node in cluster.nodes.values():
-        node.launch()
-    wait_for_log(odd, "shards")
-    odd.kill9()
-    odd.settings["cluster.shards"] = 3
-    odd.launch()
-    cluster.wait_for_members(cluster.nodes)
-
-
-def test_nodes_that_would_store_phone_numbers_differently_form_no_cluster(tmp_path, request):
-    cluster = Cluster(tmp_path)
-    request.addfinalizer(cluster.end)
-    odd = cluster.nodes["n2"]
-    odd.settings["phone.country"] = "DE"
-    for node in cluster.nodes.values():
-        node.launch()
-    wait_for_log(odd, "phone.country='KR', not phone.country='DE'")
-    odd.kill9()
-    del odd.settings["phone.country"]
-    odd.launch()
-    cluster.wait_for_members(cluster.nodes)
+@pytest.mark.parametrize("settings, name, differing, logged", [
+    ({"cluster.shards": 3}, "n3", {"cluster.shards": 5}, "shards"),
+    ({}, "n2", {"phone.country": "DE"}, "phone.country='KR', not phone.country='DE'"),
+], ids=["shards", "country"])
+def test_a_new_node_that_would_store_data_differently_joins_once_that_is_corrected(tmp_path, settings, name, differing, logged):
+    with Cluster(tmp_path, settings=settings) as cluster:
+        odd = cluster.nodes[name]
+        correct = odd.settings
+        odd.settings = correct | differing
+        for node in cluster.nodes.values():
+            node.launch()
+        wait_for_log(odd, logged)
+        odd.kill9()
+        odd.settings = correct
+        odd.launch()
+        cluster.wait_for_members(cluster.nodes)
 
 
 def test_who_has_no_certificate_of_the_cluster_does_not_join(cluster, tmp_path):
@@ -297,8 +284,7 @@ def test_a_node_is_taken_out_of_service_and_back(cluster, phone):
     leader, (other, _) = cluster.leader_and_followers()
     name = cluster.name_of(leader)
     for word in ("drain", "add"):
-        told = run("cluster", word, name, "--url", other.base)
-        assert told.returncode == 0, told.stderr
+        run_ok("cluster", word, name, "--url", other.base)
         if word == "drain":
             wait_until(lambda: not leader.is_ready() and cluster.leader() is not leader, 20, "it leads no more, and is sent nothing")
             wait_until(lambda: "drained" in run("cluster", "status", "--url", other.base).stdout, what="the others say so")
@@ -361,7 +347,7 @@ def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
         """Retries if a previously paused node does not respond yet."""
         wait_until(lambda: run("fault", "add", *fault, "--url", node.base, "--token", "drill").returncode == 0, 20, f"the fault {fault}")
 
-    try:
+    with cluster:
         cluster.start()
         orders = 0
         for fault in (["shard", "--kind", "step-down"], ["node/{0}", "--kind", "pause", "--for", "3s"], ["{0}->{1}", "--kind", "cut", "--for", "3s"],
@@ -375,16 +361,13 @@ def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
                 wait_until(lambda: cluster.leader() is not leader, 20, "another one leads")
         wait_until(lambda: followers[1].get("/actuator/faults", headers=leader.as_manager).json() == [], 20, "every fault ends by itself")
         assert {total(node, "orders") for node in cluster.nodes.values()} == {orders}
-    finally:
-        cluster.end()
 
 
 def test_a_leader_whose_disk_fails_makes_room_for_another(tmp_path, phone):
     with Cluster(tmp_path, settings={"http.managementToken": "drill", "faults.enabled": "true"}) as cluster:
         leader, (other, _) = cluster.start().leader_and_followers()
         before = place(other, phone)
-        told = run("fault", "add", "journal", "--kind", "fail", "--url", other.base, "--token", "drill")
-        assert told.returncode == 0, told.stderr
+        run_ok("fault", "add", "journal", "--kind", "fail", "--url", other.base, "--token", "drill")
         assert place(other, phone) > before
         assert leader.wait_for_exit() != 0
         leader.start()
@@ -395,13 +378,11 @@ def test_more_shards_take_no_more_threads_and_no_more_log(tmp_path):
     def footprint(shards):
         cluster = Cluster(tmp_path / str(shards), settings={"cluster.shards": shards}, names=["n1"])
         cluster.nodes["n1"].prefix = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]  # more cores justify more threads
-        try:
+        with cluster:
             node = cluster.start().nodes["n1"]
             from_all_shards(node, "/actuator/contexts")
             threads = len(os.listdir(f"/proc/{node.process.pid}/task"))
             return threads, {str(path.relative_to(node.data).parent) for path in node.data.rglob("log/*.log")}
-        finally:
-            cluster.end()
 
     (threads, logs), (more_threads, more_logs) = footprint(4), footprint(24)
     assert more_threads < threads + 10  # a pool adds a thread for a while if one of its loops blocks

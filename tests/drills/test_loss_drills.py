@@ -1,7 +1,7 @@
 """An operator settles what a microservice has lost."""
 
 from cluster import back_up
-from crema import books_balance, run
+from crema import books_balance, run, run_ok
 from losses import lost_payments, open_items
 
 
@@ -35,7 +35,6 @@ def test_a_loss_is_written_off_and_that_survives_a_restore(tmp_path):
     assert verify(tmp_path / "settled").returncode == 0
     for name, options in {"copied": [], "replayed": ["--replay"], "merged": ["--microservices", "none", "--shards", 2]}.items():
         for backup, code in (("open", 1), ("settled", 0)):
-            restored = run("restore", tmp_path / backup, "--data", tmp_path / name / backup, *options)
-            assert restored.returncode == 0, restored.stderr
+            run_ok("restore", tmp_path / backup, "--data", tmp_path / name / backup, *options)
             verified = verify(tmp_path / name / backup / ("" if name == "merged" else "payment"))
             assert (verified.returncode, "crema losses list" in verified.stdout) == (code, code == 1), verified.stdout + verified.stderr

@@ -9,8 +9,7 @@ import pytest
 import requests
 
 from cluster import back_up, place_with_key
-from crema import all_events, drink_of, order_body, place, run, set_status, total, wait_until
-from erasure import forget
+from crema import all_events, drink_of, order_body, place, run, run_ok, set_status, total, wait_until
 from microservices import Microservices
 from pending_order import SETTINGS as PATIENT
 from pending_order import STOCK, holds, pending_order, stock
@@ -292,9 +291,8 @@ def test_a_restore_turns_one_process_into_microservices_and_back(make_system, ma
     whole = make_node()
     numbers = [place(whole) for _ in range(5)]
     back_up(whole, tmp_path / "of-whole")
-    restored = run("restore", tmp_path / "of-whole", "--data", tmp_path / "restored", "--microservices", "each", "--shards", 1,
-                   "--set", "cluster.spareMicroservices=0")
-    assert restored.returncode == 0, restored.stderr
+    run_ok("restore", tmp_path / "of-whole", "--data", tmp_path / "restored", "--microservices", "each", "--shards", 1,
+           "--set", "cluster.spareMicroservices=0")
 
     system = make_system()
     for name, node in system.nodes.items():
@@ -306,27 +304,15 @@ def test_a_restore_turns_one_process_into_microservices_and_back(make_system, ma
     assert place(door) == 6
     wait_until(lambda: is_settled(door), 30, "the books")
     back_up(door, tmp_path / "of-split")
-    verified = run("verify", "--data", tmp_path / "of-split")
-    assert verified.returncode == 0, verified.stdout + verified.stderr
+    run_ok("verify", "--data", tmp_path / "of-split")
 
     again = make_node(started=False)
-    restored = run("restore", tmp_path / "of-split", "--data", again.data, "--microservices", "none")
-    assert restored.returncode == 0, restored.stderr
+    run_ok("restore", tmp_path / "of-split", "--data", again.data, "--microservices", "none")
     assert run("verify", "--data", again.data).returncode == 0
     again.start()
     assert total(again, "orders") == 6 and is_settled(again)
     copied = run("restore", tmp_path / "of-split", "--data", tmp_path / "copy")
     assert copied.returncode == 0 and (tmp_path / "copy" / "drink" / "shard-2" / "data.mdb").exists(), copied.stderr
-
-
-def test_a_person_is_erased_in_all_microservices(make_system, phone):
-    system = make_system().start()
-    door = system.gateway
-    number = place(door, phone)
-    wait_until(lambda: is_settled(door), 30, "the books")
-    forget(door, f"phoneNumber={phone}")
-    for collection in ("orders", "payments", "drinks", "mypages"):
-        assert phone not in wait_until(lambda: (a := door.get(f"/{collection}/{number}")).status_code == 200 and a.text, 30, collection)
 
 
 @pytest.mark.parametrize("settings, says", [

@@ -10,7 +10,7 @@ import threading
 import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
-from crema import all_events, all_rows, books_balance, nothing_under_way, order_body, place, run, set_status, total, wait_until
+from crema import all_events, all_rows, books_balance, nothing_under_way, order_body, place, run, run_ok, set_status, total, wait_until
 
 FIVE = ["n1", "n2", "n3", "n4", "n5"]
 PHONES = [f"010{n:08}" for n in range(12)]
@@ -91,11 +91,9 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
 
     back_up(empty, tmp_path / "backup")
     wait_until(lambda: not [file for node in nodes for file in node.data.glob("shard-*/lent/*")], 60, "the leaders have deleted their copies")
-    checked = run("verify", "--data", tmp_path / "backup")
-    assert checked.returncode == 0, checked.stdout
+    run_ok("verify", "--data", tmp_path / "backup")
     alone = make_node(started=False)
-    restored = run("restore", tmp_path / "backup", "--data", alone.data, "--shards", 1)
-    assert restored.returncode == 0, restored.stderr
+    run_ok("restore", tmp_path / "backup", "--data", alone.data, "--shards", 1)
     assert len(all_events(alone.start())) == len(happened)
 
     # One node's directory does not contain all shards.
@@ -111,8 +109,7 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     shutil.copytree(nodes[2].data / "shard-1", nodes[0].data / "shard-1")
     assert "needs a copy of that node's `log`" in run("recover", "--data", nodes[0].data).stdout
     shutil.copytree(nodes[2].data / "log", nodes[0].data / "shard-1" / "log")
-    recovered = run("recover", "--data", nodes[0].data, "--yes")
-    assert recovered.returncode == 0, recovered.stderr
+    run_ok("recover", "--data", nodes[0].data, "--yes")
     nodes[0].start()
     assert total(nodes[0], "orders") == len(orders)
     for name in ("n2", "n3", "n4"):

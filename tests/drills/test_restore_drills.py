@@ -8,7 +8,7 @@ import uuid
 import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
-from crema import await_backup, books_balance, id_of, order_body, run, wait_until
+from crema import await_backup, books_balance, id_of, order_body, run, run_ok, wait_until
 from microservices import Microservices
 
 
@@ -16,14 +16,6 @@ from microservices import Microservices
 def place(tmp_path):
     (tmp_path / "backup").mkdir()
     return tmp_path / "backup"
-
-
-@contextlib.contextmanager
-def running(cluster):
-    try:
-        yield cluster.start()
-    finally:
-        cluster.end()
 
 
 def lose(node):
@@ -43,10 +35,8 @@ def await_totals(node, count, *collections):
 
 
 def recover(node, *options):
-    said = run("recover", "--data", node.data, *options, "--yes")
-    assert said.returncode == 0, said.stdout + said.stderr
-    verified = run("verify", "--data", node.data)
-    assert verified.returncode == 0, verified.stdout + verified.stderr
+    said = run_ok("recover", "--data", node.data, *options, "--yes")
+    run_ok("verify", "--data", node.data)
     return said.stdout
 
 
@@ -59,8 +49,7 @@ def last_words(node):
 def write_off(door):
     """Returns the aggregates of the open items."""
     items = wait_until(lambda: answered(lambda: door.get("/actuator/losses")).json()["open"], 30, "open items")
-    done = run("losses", "write-off", "--all", "--reason", "a test", "--url", door.base)
-    assert done.returncode == 0, done.stderr
+    run_ok("losses", "write-off", "--all", "--reason", "a test", "--url", door.base)
     books_balance(door)
     return {name for item in items for name in item["aggregates"]}
 
@@ -84,12 +73,11 @@ def backup_held_back(shard_folder):
 
 def verify(node, directory):
     back_up(node, directory)
-    verified = run("verify", "--data", directory)
-    assert verified.returncode == 0, verified.stdout + verified.stderr
+    run_ok("verify", "--data", directory)
 
 
 def test_empty_microservices_restore_themselves(tmp_path, place):
-    with running(Microservices(tmp_path / "split", settings={"backup.url": place})) as system:
+    with Microservices(tmp_path / "split", settings={"backup.url": place}).start() as system:
         orders = [place_with_key(system.gateway) for _ in range(3)]
         await_backups(system)
         for node in system.nodes.values():
@@ -103,7 +91,7 @@ def test_empty_microservices_restore_themselves(tmp_path, place):
 
 
 def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, place, make_node):
-    with running(Microservices(tmp_path / "split", settings={"backup.url": place})) as system:
+    with Microservices(tmp_path / "split", settings={"backup.url": place}).start() as system:
         door, drink = system.gateway, system.nodes["drink"]
         place_with_key(door)
         await_totals(door, 1, "drinks")
@@ -130,7 +118,7 @@ def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, p
 
 
 def test_what_a_lost_microservice_had_caused_is_listed_and_leaves_the_views(tmp_path, place):
-    with running(Microservices(tmp_path / "split", settings={"backup.url": place, "books.pendingSeconds": 1})) as system:
+    with Microservices(tmp_path / "split", settings={"backup.url": place, "books.pendingSeconds": 1}).start() as system:
         door, order = system.gateway, system.nodes["order"]
         place_with_key(door)
         await_totals(door, 1, "drinks", "mypages")
@@ -151,7 +139,7 @@ def test_what_a_lost_microservice_had_caused_is_listed_and_leaves_the_views(tmp_
 
 
 def test_a_reverted_microservice_does_not_serve_until_it_is_recovered(tmp_path):
-    with running(Microservices(tmp_path / "split")) as system:
+    with Microservices(tmp_path / "split").start() as system:
         door, order = system.gateway, system.nodes["order"]
         first = place_with_key(door)
         order.stop()
@@ -171,7 +159,7 @@ def test_a_reverted_microservice_does_not_serve_until_it_is_recovered(tmp_path):
 
 
 def test_a_microservice_with_a_damaged_log_keeps_more_than_an_older_single_backup(tmp_path):
-    with running(Microservices(tmp_path / "split")) as system:
+    with Microservices(tmp_path / "split").start() as system:
         door, payment = system.gateway, system.nodes["payment"]
         place_with_key(door)
         back_up(door, tmp_path / "single")
@@ -198,7 +186,7 @@ def test_a_microservice_with_a_damaged_log_keeps_more_than_an_older_single_backu
 
 
 def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
-    with running(Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 3})) as system:
+    with Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 3}).start() as system:
         door, survivor = system.gateway, system.nodes["payment"]
         place_with_key(door)
         await_totals(survivor, 1, "payments")
@@ -214,7 +202,7 @@ def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
 
 
 def test_an_emptied_microservice_rebuilds_its_views_but_begins_without_its_aggregates_only_when_told_to(tmp_path):
-    with running(Microservices(tmp_path / "split")) as system:
+    with Microservices(tmp_path / "split").start() as system:
         door, views, payment = system.gateway, system.nodes["customercenter"], system.nodes["payment"]
         lost = place_with_key(door)
         await_totals(door, 1, "mypages")
@@ -234,8 +222,8 @@ def test_an_emptied_microservice_rebuilds_its_views_but_begins_without_its_aggre
 
 def test_a_lost_shard_returns_while_the_others_sell(tmp_path, place):
     settings = {"cluster.shards": 3, "cluster.replicas": 1, "backup.url": place}
-    with running(Cluster(tmp_path / "cluster", settings=settings)) as cluster:
-        n1, _, n3 = cluster.nodes.values()
+    with Cluster(tmp_path / "cluster", settings=settings) as cluster:
+        n1, _, n3 = cluster.start().nodes.values()
         phones = {place_with_key(n1, phone) % 3: phone for phone in (f"010{n:08}" for n in range(12))}
         await_backups(cluster)
         lose(n3)
@@ -259,5 +247,5 @@ def test_a_restored_node_begins_its_cluster_under_the_usual_flags(tmp_path, plac
     await_backup(original)
     cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3})
     assert run("restore", place, "--shards", 3, "--data", cluster.nodes["n2"].data).returncode == 0
-    with running(cluster):
-        await_totals(cluster.nodes["n1"], 1, "orders")
+    with cluster:
+        await_totals(cluster.start().nodes["n1"], 1, "orders")

@@ -12,7 +12,7 @@ import pytest
 import requests
 
 from cluster import NAMES, Cluster, an_order_in_each_shard, answered, back_up, leader_of_three_shards, place_with_key
-from crema import all_events, all_rows, books_balance, drink_of, id_of, nothing_under_way, order_body, place, run, set_status, total, wait_until
+from crema import all_events, all_rows, books_balance, drink_of, id_of, nothing_under_way, order_body, place, run, run_ok, set_status, total, wait_until
 from erasure import files_with, forget
 
 PHONES = [f"010{n:08}" for n in range(6)]
@@ -21,10 +21,8 @@ FAULTS = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.po
 
 
 def restore(backup, directory, *options):
-    done = run("restore", backup, "--data", directory, *options)
-    assert done.returncode == 0, done.stderr
-    checked = run("verify", "--data", directory)
-    assert checked.returncode == 0, checked.stdout
+    run_ok("restore", backup, "--data", directory, *options)
+    run_ok("verify", "--data", directory)
 
 
 @pytest.fixture
@@ -107,7 +105,7 @@ def test_a_backup_of_busy_shards_is_consistent(tmp_path):
         backups[backup] = before
         return backup
 
-    try:
+    with cluster:
         with ThreadPoolExecutor(6) as pool:
             customers = [pool.submit(keep_ordering, node) for node in 2 * list(cluster.start().nodes.values())]
             try:
@@ -117,31 +115,24 @@ def test_a_backup_of_busy_shards_is_consistent(tmp_path):
                 over.set()
             for customer in customers:
                 customer.result()
-    finally:
-        cluster.end()
 
     for backup in (whole, later):
         assert run("verify", "--data", backup).returncode == 0
         restored = Cluster(tmp_path / f"from-{backup.name}", settings=SHARDS, names=["n1"])
         node = restored.nodes["n1"]
-        copied = run("restore", backup, "--data", node.data)
-        assert copied.returncode == 0, copied.stderr
+        copied = run_ok("restore", backup, "--data", node.data)
         replayed = run("restore", backup, "--replay", "--data", restored.directory / "replayed")
         assert copied.stdout.replace(str(node.data), str(restored.directory / "replayed")) == replayed.stdout
-        checked = run("verify", "--data", node.data)
-        assert checked.returncode == 0, checked.stdout
+        run_ok("verify", "--data", node.data)
         del node.settings["cluster.join"]
-        try:
+        with restored:
             restored.start()
             wait_until(node.is_ready_or_dead, 30, "readiness")
             books_balance(node)
             assert backups[backup] <= {number for number, _ in all_rows(node, "orders")}
             wait_until(lambda: sum(months(node).values()) == 1000 * total(node, "orders"), 30, "a sale for each order")
             node.stop()
-        finally:
-            restored.end()
-        checked = run("verify", "--data", node.data)
-        assert checked.returncode == 0, checked.stdout
+        run_ok("verify", "--data", node.data)
 
 
 def test_data_that_lack_a_shard_are_refused(tmp_path):
@@ -208,12 +199,10 @@ def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
         restored = Cluster(tmp_path / f"into-{shards}", settings={"cluster.shards": shards}, names=["n1"])
         restore(tmp_path / "backup", restored.nodes["n1"].data, "--shards", str(shards))
         del restored.nodes["n1"].settings["cluster.join"]
-        try:
+        with restored:
             node = restored.start().nodes["n1"]
             answered(lambda: node.get("/orders"))
             check(node)
-        finally:
-            restored.end()
 
 
 def operate(node, *words, fails=False):

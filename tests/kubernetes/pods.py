@@ -10,7 +10,7 @@ import re
 
 import yaml
 
-from crema import BINARY, REPOSITORY, Node, free_port, run
+from crema import BINARY, REPOSITORY, Node, free_port, run_ok
 
 
 class Release:
@@ -86,6 +86,5 @@ class Pod(Node):
 
     def settings_taken(self):
         """The node's effective settings."""
-        told = run("config", "explain", "--json", env=self.environment_of(self.container))
-        assert told.returncode == 0, told.stderr
+        told = run_ok("config", "explain", "--json", env=self.environment_of(self.container))
         return {setting["name"]: setting for setting in json.loads(told.stdout)}

@@ -12,7 +12,7 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 from cluster import answered, shards_led  # noqa: E402
-from crema import REPOSITORY, free_port, order_body, run, total, wait_until  # noqa: E402
+from crema import REPOSITORY, free_port, order_body, run, run_ok, total, wait_until  # noqa: E402
 from pods import Pod, Release  # noqa: E402
 from siege import Siege  # noqa: E402
 
@@ -64,8 +64,7 @@ def rendered(values_file):
 
 def certificates(directory, *names):
     """{file: text}, as `kubectl create secret generic --from-file` takes them."""
-    made = run("certs", directory, *names)
-    assert made.returncode == 0, made.stderr
+    run_ok("certs", directory, *names)
     return {file.name: file.read_text() for file in directory.iterdir() if file.name != "authority-key.pem"}
 
 

@@ -12,7 +12,6 @@ from playwright.sync_api import expect
 
 from crema import BINARY, nothing_under_way, wait_until
 from erasure import files_with
-from postgresql import PROGRAMS, Database
 from sql import exported
 
 PROGRAM = BINARY.parent / "tests" / "baskets"
@@ -168,32 +167,27 @@ def test_a_person_in_a_list_is_forgotten(start):
     assert files_with(node.data, "Seoul") and not files_with(node.data, PHONE, "Busan")
 
 
-@pytest.mark.skipif(PROGRAMS is None, reason="Debian's package postgresql is not installed.")
-def test_postgresql_has_jsonb_that_the_node_reads_back(start):
-    database = Database()
-    try:
-        def copied(count):
-            def rows():
-                told = node.get("/actuator/health").json()["components"]["viewCopy"]
-                there = told["connected"] and told["behind"] == 0 and database.ask("SELECT * FROM baskets.packing_lists ORDER BY id")
-                return there if there and len(there) == count else None
-            return wait_until(rows, 30, "the copy")
+def test_postgresql_has_jsonb_that_the_node_reads_back(start, database):
+    def copied(count):
+        def rows():
+            told = node.get("/actuator/health").json()["components"]["viewCopy"]
+            there = told["connected"] and told["behind"] == 0 and database.ask("SELECT * FROM baskets.packing_lists ORDER BY id")
+            return there if there and len(there) == count else None
+        return wait_until(rows, 30, "the copy")
 
-        node = start({"postgresql.url": database.url})
-        create(node, **FULL)
-        first = copied(1)[0]
-        assert first["lines"] == [{**item, "position": at + 1} for at, item in enumerate(FULL["lines"])]
-        node.restart()  # clears the cached rows
-        assert node.patch("/baskets/1", json={"seats": [3]}).ok
-        for name in (FULL["lines"][1]["name"], "cake", "cake"):
-            create(node, lines=[line(name)])
-        rows = copied(4)
-        assert rows[0] == {**first, "seats": [3]}
-        assert [row["before"] for row in rows] == [0, 1, 0, 3]
-        wait_until(lambda: node.get("/packingLists/4").ok, what="the view")
-        assert [node.get(f"/packingLists/{number}").json()["before"] for number in (1, 2, 3, 4)] == [0, 1, 0, 3]
-    finally:
-        database.end()
+    node = start({"postgresql.url": database.url})
+    create(node, **FULL)
+    first = copied(1)[0]
+    assert first["lines"] == [{**item, "position": at + 1} for at, item in enumerate(FULL["lines"])]
+    node.restart()  # clears the cached rows
+    assert node.patch("/baskets/1", json={"seats": [3]}).ok
+    for name in (FULL["lines"][1]["name"], "cake", "cake"):
+        create(node, lines=[line(name)])
+    rows = copied(4)
+    assert rows[0] == {**first, "seats": [3]}
+    assert [row["before"] for row in rows] == [0, 1, 0, 3]
+    wait_until(lambda: node.get("/packingLists/4").ok, what="the view")
+    assert [node.get(f"/packingLists/{number}").json()["before"] for number in (1, 2, 3, 4)] == [0, 1, 0, 3]
 
 
 def test_the_console_makes_shows_and_changes_nested_fields(start, visit, check_accessibility):

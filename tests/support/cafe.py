@@ -14,6 +14,10 @@ def won(amount):
     return {"amount": amount, "currency": "KRW"}
 
 
+def euros(cents):
+    return {"amount": cents, "currency": "EUR"}
+
+
 def create(node, path, body, headers=None):
     """A POST that must succeed, also while a cluster elects a leader. Returns the number."""
     headers = {"Idempotency-Key": str(uuid.uuid4()), **(headers or {})}

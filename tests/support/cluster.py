@@ -12,7 +12,7 @@ import uuid
 
 import requests
 
-from crema import REPOSITORY, Node, free_port, place, run, wait_until
+from crema import REPOSITORY, Node, free_port, place, run, run_ok, wait_until
 
 NAMES = ["n1", "n2", "n3"]
 
@@ -70,8 +70,7 @@ class Cluster:
 
     def __init__(self, directory, system="cafeteria", settings=None, network=None, names=tuple(NAMES)):
         self.directory = pathlib.Path(directory)
-        made = run("certs", self.directory / "certificates", *names)
-        assert made.returncode == 0, made.stderr
+        run_ok("certs", self.directory / "certificates", *names)
         hosts = {name: network.address(name) if network else "127.0.0.1" for name in names}
         links = {name: f"{hosts[name]}:{free_port()}" for name in names}
         self.system, self.nodes = system, {}

@@ -109,6 +109,13 @@ def run(*arguments, binary=BINARY, timeout=60, **options):
     return subprocess.run([binary, *map(str, arguments)], capture_output=True, text=True, timeout=timeout, **options)
 
 
+def run_ok(*arguments, **options):
+    """Like run, for a command that must succeed. A failure shows its output."""
+    done = run(*arguments, **options)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done
+
+
 class Context:
     def __init__(self, node, name):
         self.node, self.name = node, name

@@ -10,6 +10,7 @@ import pytest
 from cluster import BalancedCluster
 from crema import Node, make_random
 from layouts import in_layout
+from postgresql import PROGRAMS, Database
 from sandbox import Sandbox
 
 # A new node fills two log segments with zeros. At the default size, that is a large part of a short test.
@@ -65,6 +66,15 @@ def paying_node(make_node, sandbox):
         return node.start()
 
     return make
+
+
+@pytest.fixture
+def database():
+    if PROGRAMS is None:
+        pytest.skip("Debian's package postgresql is not installed.")
+    server = Database()
+    yield server
+    server.end()
 
 
 @pytest.fixture

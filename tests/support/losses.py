@@ -4,7 +4,7 @@ import contextlib
 import shutil
 
 from cluster import place_with_key
-from crema import books_balance, run, wait_until
+from crema import books_balance, run_ok, wait_until
 from microservices import Microservices
 
 
@@ -29,8 +29,7 @@ def lost_payments(directory, count, settings=None):
         payment.kill9()
         shutil.rmtree(payment.data)
         shutil.move(directory / "snapshot", payment.data)
-        recovered = run("recover", "--data", payment.data, "--yes")
-        assert recovered.returncode == 0, recovered.stdout + recovered.stderr
+        run_ok("recover", "--data", payment.data, "--yes")
         payment.launch()
         system.wait_until_whole()
         wait_until(lambda: set(open_items(system.gateway)) == set(ids), 30, "the open items")

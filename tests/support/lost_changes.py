@@ -3,7 +3,7 @@
 import contextlib
 import shutil
 
-from crema import run
+from crema import run_ok
 
 
 @contextlib.contextmanager
@@ -16,5 +16,4 @@ def losing_changes(node, *options):
     node.stop()
     shutil.rmtree(node.data)
     before.rename(node.data)
-    recovered = run("recover", "--yes", "--data", node.data, *options)
-    assert recovered.returncode == 0, recovered.stdout + recovered.stderr
+    run_ok("recover", "--yes", "--data", node.data, *options)

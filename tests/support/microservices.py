@@ -4,7 +4,7 @@ import json
 import re
 
 from cluster import Cluster
-from crema import Node, free_port, run, wait_until
+from crema import Node, free_port, run, run_ok, wait_until
 
 
 def contexts_of(system, **options):
@@ -48,8 +48,7 @@ class Microservices(Cluster):
 
     def define(self, name, contexts, settings=None, environment=None):
         """A further node, which is not started, and which no node's cluster.join lists."""
-        made = run("certs", self.directory / "certificates", name)
-        assert made.returncode == 0, made.stderr
+        run_ok("certs", self.directory / "certificates", name)
         (self.directory / name).mkdir()
         own = self.settings_of(name, f"127.0.0.1:{free_port()}", [self.gateway.settings["cluster.listen"], self.gateway.settings["cluster.join"]])
         self.nodes[name] = Node(self.directory / name, {**self.gateway.settings, **own, "cluster.contexts": contexts, **(settings or {})},

@@ -3,7 +3,7 @@
 import functools
 
 from cafe import WAIT, Vouchers
-from crema import all_rows, drink_of, id_of, set_status, wait_until
+from crema import CAFE, all_rows, drink_of, id_of, run, set_status, wait_until
 
 
 def quick(provider):
@@ -87,3 +87,15 @@ class PayingShop:
     def reconcile(self):
         answer = self.node.post("/reconciliations", json={}, headers={"Prefer": "wait=15"})
         assert answer.ok and answer.json()["status"] == "Completed", answer.text
+
+    def go_live(self, directory):
+        """Restarts the node with a live key of Stripe, and with sign-in. Returns a manager's token, which later requests carry."""
+        node = self.node
+        node.stop()
+        for payment in self.sandbox.payments():  # the live account does not have them
+            self.sandbox.delete(f"/sandbox/payments/{payment['id']}")
+        token = run("token", directory, "--role", "manager", "--role", "operator", binary=CAFE).stdout.strip()
+        node.settings["stripe.apiKeyFile"].write_text("sk_live_sandbox\n")
+        node.settings.update({"payment.mode": "live", "payment.publicUrl": "https://cafe.example", "security.keysFile": directory / "tokens.json"})
+        node.start().session.headers["Authorization"] = f"Bearer {token}"
+        return token

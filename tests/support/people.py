@@ -3,7 +3,7 @@
 import os
 import subprocess
 
-from crema import run
+from crema import run_ok
 
 # `crema token` takes a lifetime in hours. Node.js, which builds the pages, signs the same claims with an earlier expiry.
 SIGN_ANEW = """
@@ -26,9 +26,8 @@ for (let n = 0; n < count; ++n) {
 
 def make_token(directory, *roles, **claims):
     """Signs with the key in `directory`, which the first call creates."""
-    told = run("token", directory, *[word for role in roles for word in ("--role", role)],
-               *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
-    assert told.returncode == 0, told.stderr
+    told = run_ok("token", directory, *[word for role in roles for word in ("--role", role)],
+                  *[word for name, value in claims.items() for word in ("--claim", f"{name}={value}")])
     return told.stdout.strip()
 
 

@@ -2,7 +2,7 @@
 
 import sys
 
-from crema import REPOSITORY, run
+from crema import REPOSITORY, run_ok
 
 sys.path += map(str, REPOSITORY.glob("build/tools/python/lib/python3*/site-packages"))  # appended, so Debian's packages take precedence
 
@@ -11,6 +11,5 @@ import duckdb  # noqa: E402
 
 def exported(node, directory, *options):
     """Exports the node's collections, and returns a connection to a database that has imported them."""
-    done = run("export", directory, "--url", node.base, *options, binary=node.binary)
-    assert done.returncode == 0, done.stderr
+    run_ok("export", directory, "--url", node.base, *options, binary=node.binary)
     return duckdb.connect().execute(f"IMPORT DATABASE '{directory}'")

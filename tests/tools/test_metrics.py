@@ -2,7 +2,6 @@
 
 import pytest
 
-from crema import Node
 from tools import TOOLS, run_tool
 
 
@@ -14,12 +13,9 @@ def test_every_metric_of_a_system_passes(sample):
     check(sample.node.get("/actuator/prometheus").text)
 
 
-def test_every_metric_of_all_systems_in_one_process_passes(tmp_path):
-    node = Node(tmp_path, {"faults.enabled": "true", "http.managementToken": "a-token-for-tools"}, system="--all").start()
-    try:
-        check(node.get("/actuator/prometheus").text)
-    finally:
-        node.kill9()
+def test_every_metric_of_all_systems_in_one_process_passes(make_node):
+    node = make_node({"faults.enabled": "true", "http.managementToken": "a-token-for-tools"}, system="--all")
+    check(node.get("/actuator/prometheus").text)
 
 
 @pytest.mark.parametrize("text", ["# TYPE crema_x counter\ncrema_x 1\n", "crema_x_total 1\n", "# HELP crema_x a\n# TYPE crema_x gauge\ncrema_x nothing\n"])

@@ -11,7 +11,6 @@ import requests
 
 from cafe import add_product, basket
 from crema import all_events, free_port, wait_until
-from fixtures import paying_node, sandbox  # noqa: F401
 from paying_shop import PayingShop, quick
 from tools import HERE, TOOLS, run_tool
 

@@ -4,8 +4,6 @@ import json
 
 import pytest
 
-import pytest
-
 from crema import wait_until
 from samples import SYSTEMS_AND_CAFE
 from tools import run_node

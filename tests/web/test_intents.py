@@ -5,7 +5,7 @@ import datetime
 import pytest
 from chromium import DESK, PHONE, TOUCH, WAIT_MS, expect_transient
 from crema import nothing_under_way, total
-from people import People, sign_in
+from people import People, enter, sign_in
 from playwright.sync_api import Error, expect
 from resources import create
 
@@ -21,13 +21,13 @@ def cafeteria(node, visit, **options):
 def breakfast(node, visit, **options):
     create(node, "/foodCatalogs", {"name": "toast", "stock": 100, "price": 1500})
     customer = create(node, "/customers", {"name": "Kim", "address": "Seoul"})[0]
-    page = enter(visit(node, "catalogue", **options), "Customer number", customer)
+    page = enter(visit(node, "catalogue", **options), customer)
     return page, "orders", page.get_by_role("button", name="Order, 1,500")
 
 
 def hotel(node, visit, **options):
     room = create(node, "/rooms", {"price": 1000, "hostId": 2})[0]
-    page = enter(visit(node, f"rooms/{room}", **options), "Guest number", 7)
+    page = enter(visit(node, f"rooms/{room}", **options), 7, "Guest number")
     page.get_by_role("button", name="Next month").click()
     first = (datetime.date.today().replace(day=1) + datetime.timedelta(days=32)).replace(day=1)
     for day in (5, 8):
@@ -36,21 +36,15 @@ def hotel(node, visit, **options):
 
 
 def preorder(node, visit, **options):
-    page = enter(visit(node, "reserve/1", **options), "Customer number", 7)
+    page = enter(visit(node, "reserve/1", **options), 7)
     page.get_by_label("Delivery address").fill("Seoul")
     page.get_by_label("Card number").fill(CARD)
     return page, "preReservations", page.get_by_role("button", name="Reserve and pay")
 
 
 def rewards(node, visit, **options):
-    page = enter(visit(node, "missions", **options), "Customer number", 7)
+    page = enter(visit(node, "missions", **options), 7)
     return page, "missions", page.get_by_role("button", name="I achieved a mission")
-
-
-def enter(page, label, number):
-    page.get_by_label(label).fill(str(number))
-    page.get_by_role("button", name="Go on").click()
-    return page
 
 
 def console(node, visit, **options):

@@ -6,7 +6,7 @@ import re
 import pytest
 from chromium import PHONE, TOUCH, go_to
 from crema import wait_until
-from people import People, sign_in
+from people import People, enter, sign_in
 from playwright.sync_api import expect
 from resources import create, find
 
@@ -42,12 +42,6 @@ def expect_day(page, number, state):
     expect(cell(page, number)).to_have_accessible_name(re.compile(f", {state}$"))
 
 
-def enter(page, number, label="Guest number"):
-    page.get_by_label(label).fill(str(number))
-    page.get_by_role("button", name="Go on").click()
-    return page
-
-
 def see_next_month(page):
     expect(page.locator("[data-day]").first).to_be_visible()
     if not cell(page, 1).is_visible():
@@ -57,14 +51,14 @@ def see_next_month(page):
 
 
 def calendar_of(node, room, visit, guest, **options):
-    return see_next_month(enter(visit(node, f"rooms/{room}", **options), guest))
+    return see_next_month(enter(visit(node, f"rooms/{room}", **options), guest, "Guest number"))
 
 
 def test_a_guest_finds_a_room_and_books_free_days(node, visit, number):
     room = offer(node, host=number, price=1500)
     page = visit(node, "rooms")
     page.get_by_role("link", name=f"Room {room}").click()
-    see_next_month(enter(page, number))
+    see_next_month(enter(page, number, "Guest number"))
     cell(page, 5).click()
     expect(page.get_by_text("Now choose the day of departure")).to_be_visible()
     cell(page, 8).click()
@@ -111,7 +105,7 @@ def test_a_booking_is_canceled_and_both_are_told(node, visit, number):
     create(node, "/books", {"roomId": room, "price": 1, "hostId": number, "guestId": number, "startDate": day(1), "endDate": day(2)})
     host = enter(visit(node, "host"), number, "Host number")
     expect(host.get_by_role("listitem").filter(has_text=f"Guest {number}")).to_contain_text("Booked and paid")
-    guest = enter(visit(node, "stays"), number)
+    guest = enter(visit(node, "stays"), number, "Guest number")
     guest.get_by_role("button", name="Cancel booking").click()
     guest.get_by_role("button", name="Cancel this booking?").click()
     expect(guest.get_by_role("listitem").filter(has_text=f"Room {room}")).to_contain_text("money returned")
@@ -200,7 +194,7 @@ def test_everybody_can_use_it(node, visit, check_accessibility, path, colours):
     if path in ("stays", "host"):
         expect(page.get_by_role("button", name="Go on")).to_be_visible()
         check_accessibility(page)
-        enter(page, *((7,) if path == "stays" else (2, "Host number")))
+        enter(page, *((7, "Guest number") if path == "stays" else (2, "Host number")))
     shown = page.get_by_role("grid") if path == "rooms/1" else page.get_by_role("listitem").filter(has_text="Room" if path != "notifications" else "room")
     expect(shown.first).to_be_visible()
     check_accessibility(page)

@@ -5,7 +5,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "tests" / "support"))
 
-from fixtures import make_node, node, paying_node, phone, rng, sandbox  # noqa: E402, F401
+from fixtures import database, make_node, node, paying_node, phone, rng, sandbox  # noqa: E402, F401
 from page_fixtures import browser, check_accessibility, visit  # noqa: E402, F401
 
 

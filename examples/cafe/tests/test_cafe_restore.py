@@ -2,7 +2,7 @@
 
 from cafe import GUEST, open_cafe, sell, sell_to_a_guest, won
 from cluster import Cluster
-from crema import CAFE, all_rows, books_balance, nothing_under_way, run, wait_until
+from crema import CAFE, all_rows, books_balance, nothing_under_way, run_ok, wait_until
 from paying_shop import PayingShop, quick
 
 SYSTEM = "cafe"
@@ -17,10 +17,9 @@ def test_receipts_and_open_orders_go_on_in_three_shards(make_node, tmp_path):
     cluster = Cluster(tmp_path / "shards", SYSTEM, settings={"cluster.shards": 3}, names=["n1"])
     node = cluster.nodes["n1"]
     del node.settings["cluster.join"]
-    restored = run("restore", before.data, "--data", node.data, "--shards", 3, binary=CAFE)
-    assert restored.returncode == 0, restored.stderr
+    run_ok("restore", before.data, "--data", node.data, "--shards", 3, binary=CAFE)
 
-    try:
+    with cluster:
         cluster.start()
         wait_until(lambda: node.get("/drinks").json().get("page", {}).get("totalElements") == 5, what="the drinks of all shards")
         assert node.post("/orders/6/pay", json={"paymentMethod": "Cash", "amt": won(1000)}).ok
@@ -31,8 +30,6 @@ def test_receipts_and_open_orders_go_on_in_three_shards(make_node, tmp_path):
         assert sorted(receipt["receiptNumber"] for _, receipt in all_rows(node, "receipts")) == list(range(1, 13))
         wait_until(lambda: len(node.get("/tills/1").json()["unmade"]) == 2, what="two open orders")
         books_balance(node)
-    finally:
-        cluster.end()
 
 
 def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, sandbox, tmp_path):
@@ -45,15 +42,13 @@ def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, 
     wait_until(lambda: len(shop.open_items()) == 7, what="all items")
     nothing_under_way(shop.node)
     shop.node.stop()
-    verified = run("verify", "--data", shop.node.data, binary=CAFE)
-    assert verified.returncode == 0, verified.stdout + verified.stderr
+    run_ok("verify", "--data", shop.node.data, binary=CAFE)
     cluster = Cluster(tmp_path / "shards", SYSTEM, settings={**sandbox.settings("stripe"), "cluster.shards": 3}, names=["n1"])
     before, shop.node = shop.node, cluster.nodes["n1"]
     del shop.node.settings["cluster.join"]
-    restored = run("restore", before.data, "--data", shop.node.data, "--shards", 3, binary=CAFE)
-    assert restored.returncode == 0, restored.stderr
+    run_ok("restore", before.data, "--data", shop.node.data, "--shards", 3, binary=CAFE)
 
-    try:
+    with cluster:
         cluster.start()
         shop.wait_for("/reconciliations/1", run=2)
         shop.reconcile()
@@ -64,5 +59,3 @@ def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, 
             assert shop.node.post(f"/{item['collection']}/{item['number']}/resolve", json=resolution).ok
         wait_until(lambda: len(all_rows(shop.node, "testReceipts")) == 9 and not shop.open_items(), what="a receipt for each payment's item")
         books_balance(shop.node)
-    finally:
-        cluster.end()

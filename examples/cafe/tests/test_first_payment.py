@@ -106,16 +106,10 @@ def test_a_live_key_is_refused_on_an_open_node(paying_node, sandbox):
 def test_test_money_breaks_no_book_in_live_mode(paying_node, sandbox, tmp_path):
     node = paying_node("stripe")
     shop = PayingShop(node, sandbox)
-    payments = [shop.at_provider(shop.paid_order())["id"] for _ in range(2)]
-    sandbox.post(f"/sandbox/payments/{payments[0]}/refund", json={"amount": 100})
+    first, _ = (shop.paid_order() for _ in range(2))
+    shop.refund_in_dashboard(first, 100)
     wait_until(shop.open_items, what="a difference in test money")
-    node.stop()
-    for payment in payments:  # the live account does not have them
-        sandbox.delete(f"/sandbox/payments/{payment}")
-    token = run("token", tmp_path, "--role", "manager", "--role", "operator", binary=CAFE).stdout.strip()
-    node.settings["stripe.apiKeyFile"].write_text("sk_live_sandbox\n")
-    node.settings.update({"payment.mode": "live", "payment.publicUrl": "https://cafe.example", "security.keysFile": tmp_path / "tokens.json"})
-    node.start().session.headers["Authorization"] = f"Bearer {token}"
+    shop.go_live(tmp_path)
     number, page = shop.order(3000)
     sandbox.pay(page, returns=False)
     shop.wait_for(f"/orders/{number}", status="Ordered", paymentMode="Live")

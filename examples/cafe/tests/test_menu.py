@@ -74,12 +74,10 @@ def one_shard_on_each_node(make_node, tmp_path):
     first = cluster.nodes["n1"]
     assert run("restore", alone.data, "--data", first.data, "--shards", 3, binary=CAFE).returncode == 0
     join = first.settings.pop("cluster.join")
-    try:
+    with cluster:
         cluster.start()
         first.settings["cluster.join"] = join
         yield cluster.nodes.values()
-    finally:
-        cluster.end()
 
 
 def test_an_export_has_the_time_zone_of_the_shop_while_its_microservice_is_down(tmp_path, request):

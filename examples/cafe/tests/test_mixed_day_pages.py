@@ -4,14 +4,12 @@ import csv
 import re
 from decimal import Decimal
 
-import pytest
 from playwright.sync_api import expect
 
 from cafe import WAIT, add_product, create, open_shop, sell, won
-from crema import CAFE, REPOSITORY, all_rows, books_balance, run, set_status, wait_until
+from crema import REPOSITORY, all_rows, books_balance, set_status, wait_until
 from paying_shop import PayingShop
 from people import sign_in
-from postgresql import PROGRAMS, Database
 from sql import exported
 
 SYSTEM = "cafe"
@@ -19,15 +17,6 @@ LATTE, BOOK = 4400, 2100  # with 10 % and 5 % of tax
 BASKET = {"lines": [{"productId": 1, "qty": 1}, {"productId": 2, "qty": 1}], "amt": won(LATTE + BOOK)}
 # Five baskets. Two are taken back whole, and the latte of a third one.
 SALES, REFUNDS, TAX = 2 * LATTE + 3 * BOOK, 3 * LATTE + 2 * BOOK, 2 * 400 + 3 * 100
-
-
-@pytest.fixture
-def database():
-    if PROGRAMS is None:
-        pytest.skip("Debian's package postgresql is not installed.")
-    server = Database()
-    yield server
-    server.end()
 
 
 def pay_online(shop):
@@ -38,26 +27,13 @@ def pay_online(shop):
     return number
 
 
-def go_live(shop, directory):
-    """Returns a manager's token."""
-    node = shop.node
-    node.stop()
-    for payment in shop.sandbox.payments():  # the live account does not have them
-        shop.sandbox.delete(f"/sandbox/payments/{payment['id']}")
-    token = run("token", directory, "--role", "manager", "--role", "operator", binary=CAFE).stdout.strip()
-    node.settings["stripe.apiKeyFile"].write_text("sk_live_sandbox\n")
-    node.settings.update({"payment.mode": "live", "payment.publicUrl": "https://cafe.example", "security.keysFile": directory / "tokens.json"})
-    node.start().session.headers["Authorization"] = f"Bearer {token}"
-    return token
-
-
 def live_the_day(shop, directory):
     node = shop.node
     open_shop(node, taxRate=10)
     add_product(node, "latte", LATTE)
     add_product(node, "book", BOOK, taxRate=5)
     pay_online(shop)
-    token = go_live(shop, directory)
+    token = shop.go_live(directory)
     sell(node, BASKET)
     _, partly_refunded, disputed, refunded_and_disputed = (pay_online(shop) for _ in range(4))
     assert node.post(f"/orders/{partly_refunded}/refund", json={"reason": "cold", "lines": [{"line": 0, "qty": 1}]}).ok

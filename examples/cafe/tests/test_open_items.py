@@ -6,7 +6,7 @@ import datetime
 import pytest
 
 from cafe import won
-from crema import CAFE, SETTABLE_CLOCK, all_events, all_rows, drink_of, nothing_under_way, run, set_clock, set_status, wait_until
+from crema import CAFE, SETTABLE_CLOCK, all_events, all_rows, drink_of, nothing_under_way, run, run_ok, set_clock, set_status, wait_until
 from paying_shop import PayingShop, quick
 from sandbox import PROVIDERS
 
@@ -31,8 +31,7 @@ def restore(shop, paying_node, provider, tmp_path):
         shop.sandbox.wait_until_idle()
         offset = next(event["offset"] for event in all_events(shop.node) if event["eventType"] == event_type)
         shop.node.stop()
-        done = run("restore", shop.node.data, "--data", tmp_path / "restored" / "data", "--to", offset, binary=CAFE)
-        assert done.returncode == 0, done.stderr
+        run_ok("restore", shop.node.data, "--data", tmp_path / "restored" / "data", "--to", offset, binary=CAFE)
         shop.node = paying_node(provider, {**quick(provider), **SETTABLE_CLOCK}, name="restored")
 
     return to

@@ -17,7 +17,7 @@ import requests
 
 from cafe import Vouchers, won
 from cluster import Cluster, back_up
-from crema import CAFE, all_rows, books_balance, id_of, run, wait_until
+from crema import CAFE, all_rows, books_balance, id_of, run_ok, wait_until
 from paying_shop import quick
 from sandbox import PROVIDERS, Sandbox
 
@@ -59,8 +59,7 @@ class Shop:
         self.cluster.end()
 
     def restore(self, backup, moment):
-        done = run("restore", backup, "--data", self.nodes[0].data, "--to", moment, binary=CAFE, timeout=300)
-        assert done.returncode == 0, done.stderr
+        run_ok("restore", backup, "--data", self.nodes[0].data, "--to", moment, binary=CAFE, timeout=300)
         del self.nodes[0].settings["cluster.join"]
         self.resolutions |= {"UnmatchedPayment": "Refund", "ProviderRefund": "Accept", "RefundHeld": "Offset"}
 

@@ -5,17 +5,13 @@ import datetime
 import re
 from decimal import Decimal
 
-from cafe import GUEST, WAIT, create, open_shop, sell
+from cafe import GUEST, WAIT, create, euros, open_shop, sell
 from crema import REPOSITORY, SETTABLE_CLOCK, drink_of, set_clock, set_status, total, wait_until
 from sql import exported
 
 SYSTEM = "cafe"
 DAY = datetime.datetime.now(datetime.UTC).replace(minute=0) + datetime.timedelta(days=2)
 ANN = "01012345678"
-
-
-def euros(cents):
-    return {"amount": cents, "currency": "EUR"}
 
 
 def after_a_day(make_node):

@@ -5,7 +5,7 @@ import datetime
 import struct
 
 import staff
-from cafe import sell, won
+from cafe import euros, sell, won
 from chromium import TOUCH, expect_transient
 from crema import SETTABLE_CLOCK, drink_of, id_of, set_clock, set_status, total, wait_until
 from people import People, sign_in
@@ -16,10 +16,6 @@ SYSTEM = "cafe"
 SHOP = {"name": "Café Namsan", "currency": "KRW", "timeZone": "Asia/Seoul", "taxRate": 10, "cashFloat": won(50000)}
 OPTIONS = [{"name": "Iced", "price": won(500)}, {"name": "Large", "price": won(1000)}]
 NOON = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).replace(hour=3)  # in Seoul; no day ends during a test
-
-
-def euros(cents):
-    return {"amount": cents, "currency": "EUR"}
 
 
 def open_cafe(node, **shop):

@@ -10,7 +10,7 @@ import pytest
 
 from cafe import WAIT, open_cafe
 from cluster import Cluster, answered, from_all_shards
-from crema import CAFE, id_of, run, wait_until
+from crema import CAFE, id_of, run_ok, wait_until
 from paying_shop import PayingShop, quick
 from people import People
 from sandbox import STRIPE_WEBHOOK_SECRET
@@ -107,8 +107,7 @@ def test_a_webhook_without_an_order_is_an_item_or_a_dead_letter_and_disturbs_not
 
     for source, target, shards in [(node.data, tmp_path / "three", 3), (tmp_path / "three", tmp_path / "one" / "data", 1)]:
         for command in [("verify", "--data", source), ("restore", source, "--data", target, "--shards", shards)]:
-            done = run(*command, binary=CAFE)
-            assert done.returncode == 0, done.stdout + done.stderr
+            run_ok(*command, binary=CAFE)
     restored = make_node(node.settings, name="one")
     assert [letter["error"] for letter in restored.get("/actuator/deadletters").json()] == [kept["error"]]
 

@@ -8,7 +8,7 @@ import threading
 import pytest
 
 from cluster import Cluster, answered, back_up
-from crema import BINARY, SETTABLE_CLOCK, Node, books_balance, embedded, id_of, run, set_clock, wait_until, wait_until_equal
+from crema import BINARY, SETTABLE_CLOCK, Node, books_balance, embedded, id_of, run, run_ok, set_clock, wait_until, wait_until_equal
 from gateway import Gateway
 from layouts import in_layout
 
@@ -45,8 +45,7 @@ def check_upgrade(backup):
     def files():
         return {path: path.read_bytes() for path in backup.rglob("*") if path.is_file() and "lock" not in path.name}
     before = files()
-    done = run("check-upgrade", backup, binary=NEW)
-    assert done.returncode == 0, done.stdout + done.stderr
+    done = run_ok("check-upgrade", backup, binary=NEW)
     for line in ["/subscriptions is folded again, as version 2", "/subscriptions: 7 of 8 rows differ", "points: 1 -> 18", "/invoices: 0 of 8"]:
         assert line in done.stdout
     assert files() == before

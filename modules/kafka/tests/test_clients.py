@@ -8,7 +8,7 @@ import pytest
 from confluent_kafka.admin import AdminClient
 
 from cluster import Cluster, place_with_key
-from crema import REPOSITORY, Node, free_port, nothing_under_way, order_body, run, wait_until
+from crema import REPOSITORY, Node, free_port, nothing_under_way, order_body, run_ok, wait_until
 from kafka_clients import SOURCES, address_of, java, listening
 from microservices import Microservices
 from samples import Sample
@@ -195,8 +195,7 @@ def test_a_reader_leaves_a_node_that_is_cut_off_from_the_others(make_cluster, ma
     order(alone, 10)
     read_all(readers, alone)
     for other in others:
-        cut = run("fault", "add", f"{cluster.name_of(alone)}->{cluster.name_of(other)}", "--kind", "cut", "--for", "600s", "--url", alone.base, "--token", "drill")
-        assert cut.returncode == 0, cut.stderr
+        run_ok("fault", "add", f"{cluster.name_of(alone)}->{cluster.name_of(other)}", "--kind", "cut", "--for", "600s", "--url", alone.base, "--token", "drill")
     wait_until(lambda: cluster.status(others[0])["leader"] not in ("", cluster.name_of(alone)), 30, "another leader")
     order(others[0], 10)
     read_all(readers, others[0])

@@ -10,7 +10,7 @@ import time
 import pytest
 
 from cluster import Cluster, answered, leader_of_three_shards, place_with_key
-from crema import all_events, all_rows, is_privileged, nothing_under_way, place, run, set_status, total, wait_until, wait_until_equal
+from crema import all_events, all_rows, is_privileged, nothing_under_way, place, run, run_ok, set_status, total, wait_until, wait_until_equal
 from erasure import files_with, forget
 from lost_changes import losing_changes
 from microservices import Microservices
@@ -159,8 +159,7 @@ def test_restored_data_get_a_new_copy_below_what_people_built_on_the_old_one(mak
     database.do("CREATE VIEW busy AS SELECT phone_number, count(*) AS orders FROM cafeteria.mypages GROUP BY 1; CREATE ROLE analyst; GRANT SELECT ON cafeteria.mypages TO analyst")
     offset = next(event["offset"] for event in all_events(node) if event["eventType"] == "Ordered" and event["id"] == 2)
     node.stop()
-    restored = run("restore", node.data, "--data", tmp_path / "restored", "--to", offset)
-    assert restored.returncode == 0, restored.stderr
+    run_ok("restore", node.data, "--data", tmp_path / "restored", "--to", offset)
     node.data = pathlib.Path(tmp_path / "restored")
     node.start()
     wait_until(lambda: database.ask("SELECT orders FROM busy") == [{"orders": total(node, "orders")}], 30, "the restored orders")

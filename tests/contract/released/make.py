@@ -16,15 +16,10 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "support"))
 
-from crema import Node, all_events, nothing_under_way, run  # noqa: E402
+from crema import Node, all_events, nothing_under_way, run_ok  # noqa: E402
 from samples import SETTINGS, SYSTEMS, Sample  # noqa: E402
 
 SMALL = {"data.logSegmentBytes": 65536, "data.preallocateBytes": 0}
-
-
-def crema(*arguments):
-    done = run(*arguments)
-    assert done.returncode == 0, done.stderr
 
 
 def without_logs_and_owner(entry):
@@ -41,10 +36,10 @@ def write_data(system, directory):
         (directory / "expected.json").write_text(json.dumps({"events": all_events(node), "rows": rows}))
         node.kill9()
         shutil.copytree(node.data, directory / "killed")  # before the backup, which moves the log's entries to the data file
-        crema("backup", directory / "backup", "--url", node.start().base, "--token", SETTINGS["http.managementToken"])
+        run_ok("backup", directory / "backup", "--url", node.start().base, "--token", SETTINGS["http.managementToken"])
     finally:
         node.kill9()
-    crema("restore", directory / "backup", "--data", directory / "shards", "--shards", 3, "--system", system,
+    run_ok("restore", directory / "backup", "--data", directory / "shards", "--shards", 3, "--system", system,
           *(f"--set={name}={value}" for name, value in SMALL.items()))
 
 
