@@ -1,6 +1,8 @@
 // An operator's changes to dead letters, calls and waiting messages.
 #pragma once
 
+#include <nlohmann/json.hpp>
+
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::testing {
@@ -18,6 +20,18 @@ inline backlog_outcome change_backlog(stepped_node& n, const backlog_change& cha
 inline void resolve_dead_letter(actors::node& n, std::uint64_t id, bool replay, const actors::node::done_handler& done) {
   n.change_backlog({backlog::dead_letters, replay ? backlog_action::retry : backlog_action::drop, {.ids = {entry_id{id}}}},
                    [done](const backlog_outcome& o) { done(o.entries.at(0).refused); });
+}
+
+inline nlohmann::json only_dead_letter(stepped_node& n) {
+  const auto all = n.node().dead_letters({});
+  REQUIRE(all.size() == 1);
+  return all[0];
+}
+
+/// Replays or drops it, and runs the node until it is idle. Returns the rejection, if any.
+inline std::optional<rejection> resolve_only_letter(stepped_node& n, backlog_action action) {
+  const entry_id id{only_dead_letter(n)["id"].get<std::uint64_t>()};
+  return change_backlog(n, {backlog::dead_letters, action, {.ids = {id}}}).entries.at(0).refused;
 }
 
 }  // namespace crema::testing

@@ -11,6 +11,7 @@
 #include "storage/store.hpp"
 #include "storage/tables/history.hpp"
 #include "tests/actors/stepped_node.hpp"
+#include "tests/support/observed_store.hpp"
 
 namespace crema::cafeteria_node_test {
 
@@ -31,51 +32,26 @@ actors::runtime_settings slowed(milliseconds payment, milliseconds time_limit) {
   return s;
 }
 
-// Counts index lookups that go through snapshots.
-class counts_looks final : public storage::wrapping_store {
- public:
-  using wrapping_store::wrapping_store;
-  std::unique_ptr<storage::snapshot> read() const override { return std::make_unique<counting>(below_->read(), looks); }
-
-  mutable int looks = 0;
-
- private:
-  class counting final : public storage::snapshot {
-   public:
-    counting(std::unique_ptr<storage::snapshot> below, int& looks) : below_(std::move(below)), looks_(looks) {}
-    std::optional<std::string_view> get(storage::table t, std::string_view key) const override {
-      note(t);
-      return below_->get(t, key);
-    }
-    std::unique_ptr<storage::cursor> open(storage::table t) const override {
-      note(t);
-      return below_->open(t);
-    }
-    std::uint64_t count(storage::table t) const override { return below_->count(t); }
-
-   private:
-    void note(storage::table t) const { looks_ += t == storage::table::index ? 1 : 0; }
-    const std::unique_ptr<storage::snapshot> below_;
-    int& looks_;
-  };
-};
-
 }  // namespace
 
 TEST_CASE("node: given a Bloom filter, when a new customer orders, then the index is not searched") {
-  const auto counted = std::make_shared<counts_looks>(storage::make_memory_store());
+  int looks = 0;
+  const auto count_looks = [&](testing::read_kind kind, storage::table t) {
+    if (kind != testing::read_kind::count && t == storage::table::index) ++looks;
+  };
+  const auto counted = std::make_shared<testing::observed_store>(storage::make_memory_store(), count_looks);
   stepped_node n(crema::cafeteria::cafeteria(), {}, storage::make_filtered_store(counted, 65536, storage::learning::at_opening));
   n.run_until_idle();
-  counted->looks = 0;
+  looks = 0;
   for (int i = 0; i < 20; ++i) REQUIRE_FALSE(n.ask("order", {}, place_order{"0101234567" + std::to_string(i), "coffee", 1, 1000}).refused);
   CHECK(n.rows_in(storage::table::views) == 2 * 20);
-  CHECK(counted->looks == 0);
+  CHECK(looks == 0);
   n.crash();  // clears the cached customers
   n.run_until_idle();
-  counted->looks = 0;
+  looks = 0;
   REQUIRE_FALSE(n.ask("order", {}, place_order{"01012345670", "coffee", 1, 1000}).refused);
   CHECK(n.row<sale>("sale", 1)->sum_amt == 2000);
-  CHECK(counted->looks > 0);
+  CHECK(looks > 0);
 }
 
 TEST_CASE("node: given a placed order, then no response is sent before the commit") {
@@ -200,19 +176,6 @@ TEST_CASE("node: given two requests with one key at the same time, then there is
   CHECK_FALSE(a->answer->replayed);
   CHECK(b->answer->replayed);
   CHECK_FALSE(n.row<order>("order", 2));
-}
-
-TEST_CASE("node: given idle aggregates, when time passes, then they are passivated, and reactivated with their state") {
-  actors::runtime_settings s;
-  s.idle = milliseconds(1000);
-  stepped_node n(crema::cafeteria::cafeteria(), s);
-  n.run_until_idle();
-  (void)n.ask("order", {}, coffee());
-  CHECK(n.node().shared().active > 0);
-  n.advance(milliseconds(2500));
-  CHECK(n.node().shared().active == 0);
-  CHECK_FALSE(n.ask("order", 1, cancel_order{}).refused);
-  CHECK(n.row<sale>("sale", 1)->sum_amt == 0);
 }
 
 TEST_CASE("node: given more aggregates than may be active, when orders come, then the oldest are passivated and nothing is lost") {

@@ -25,20 +25,6 @@ auto only_lookups(unsigned status) {
   return [status](const http_request& r) { return r.method == "GET" ? script::with_status(status) : script::no_answer(); };
 }
 
-nlohmann::json only_dead_letter(shipping_node& n) {
-  const auto all = n.node().dead_letters({});
-  REQUIRE(all.size() == 1);
-  return all[0];
-}
-
-void replay_dead_letter(shipping_node& n) {
-  bool done = false;
-  testing::resolve_dead_letter(n.node(), only_dead_letter(n)["id"].get<std::uint64_t>(), true,
-                               [&](std::optional<rejection> why) { done = !why; });
-  n.run_until_idle();
-  REQUIRE(done);
-}
-
 actors::circuit_state circuit(shipping_node& n) { return n.shared().contexts[n.service()].bulkhead.state; }
 
 // The first call is in the first record.
@@ -128,7 +114,7 @@ TEST_CASE("calls: a result that the decider refuses is a dead letter, also when 
   shipping_node n;
   n.book("unwanted");
   CHECK(only_dead_letter(n)["error"] == "Nobody wants this parcel.");
-  replay_dead_letter(n);
+  REQUIRE_FALSE(resolve_only_letter(n, backlog_action::retry));
   CHECK(only_dead_letter(n)["message"] == "note_result");
   CHECK(n.carrier->requests.size() == 1);
   CHECK(n.rows_in(storage::table::outbox) == 0);
@@ -232,7 +218,7 @@ TEST_CASE("calls: a call that is not repeatable leaves once, whatever follows") 
   if (then == "crash") n.crash();
   if (then == "kill") caf::anon_send_exit(n.shared().directory.calls(n.service()).get(), caf::exit_reason::kill);
   n.wait(5s);
-  replay_dead_letter(n);
+  REQUIRE_FALSE(resolve_only_letter(n, backlog_action::retry));
   CHECK(only_dead_letter(n)["message"] == "book_once");
   CHECK(n.carrier->requests.size() == 2);
 }

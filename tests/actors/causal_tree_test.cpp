@@ -71,10 +71,6 @@ struct cafe : stepped_node {
   command_response place() { return ask("order", {}, cafeteria::place_order{"01012345679", "coffee", 2, 1000}); }
 };
 
-struct bank : stepped_node {
-  bank() : stepped_node(test_system(), few_partitions()) { run_until_idle(); }
-};
-
 // A subscription renews itself every second, and each renewal opens an invoice.
 struct period {
   std::int64_t month = 0;
@@ -179,7 +175,7 @@ TEST_CASE("causal tree: given nothing recorded under a number, then there is no 
 }
 
 TEST_CASE("causal tree: given a chain that fails after its partner's step, then the root shows the refusal, and the partner has no tree") {
-  bank n;
+  plain_node n;
   (void)n.ask("account", {}, deposit{1, "open"});
   fault late("replied:x");
   CHECK(n.ask("account", 1, transfer{7, "x", "main"}).refused);
@@ -189,7 +185,7 @@ TEST_CASE("causal tree: given a chain that fails after its partner's step, then 
 }
 
 TEST_CASE("causal tree: a timer is pending until it is due, and then starts a trace that is linked to the one that set it") {
-  bank n;
+  plain_node n;
   (void)n.ask("account", {}, remind_later{500, "tea"});
   CHECK(outline(n, "account", 1) == "account/1 request ReminderSet\n  account/1 timer:ring (waiting)\n");
   CHECK(n.node().causal_tree(0, 1)->write()["steps"][0]["steps"][0]["dueAt"].is_string());
@@ -223,7 +219,7 @@ TEST_CASE("causal tree: given a year of renewals, then an invoice has only its o
 }
 
 TEST_CASE("causal tree: a timer without an event is found, however many records lie before its due time") {
-  bank n;
+  plain_node n;
   (void)n.ask("account", {}, remind_later{5000, "tea."});
   for (int i = 0; i < 100; ++i) (void)n.ask("account", {}, deposit{1, "other"});
   n.advance(milliseconds(5500));
@@ -247,7 +243,7 @@ TEST_CASE("causal tree: a conversation that exceeds the limits keeps the aggrega
 }
 
 TEST_CASE("causal tree: a dead letter is marked, has its effects as children after a replay, and is marked when dropped") {
-  bank n;
+  plain_node n;
   (void)n.ask("account", {}, deposit{1, "open"});
   fault always("note:b");
   (void)n.ask("account", 1, deposit{2, "b"});

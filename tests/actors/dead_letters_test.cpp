@@ -38,11 +38,7 @@ struct post_office : stepped_node {
   explicit post_office(system_declaration system) : stepped_node(std::move(system)) { run_until_idle(); }
   explicit post_office(actors::runtime_settings s = {}) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
 
-  nlohmann::json letter() {
-    const auto all = node().dead_letters({});
-    REQUIRE(all.size() == 1);
-    return all[0];
-  }
+  nlohmann::json letter() { return only_dead_letter(*this); }
   /// Replays the only dead letter. Returns the rejection, if any.
   std::optional<rejection> replay() {
     std::optional<std::optional<rejection>> told;

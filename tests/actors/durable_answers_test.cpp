@@ -12,10 +12,6 @@ using std::chrono::milliseconds;
 
 namespace {
 
-struct plain_node : stepped_node {
-  plain_node() : stepped_node(test_system(), few_partitions()) { run_until_idle(); }
-};
-
 idempotency_key key_of(std::uint8_t n, std::uint64_t fingerprint) {
   idempotency_key k;
   k.key.fill(n);

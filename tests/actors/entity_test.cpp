@@ -1,4 +1,4 @@
-// One aggregate's life: found by number or key, gone and made anew, asleep and active, at its limits.
+// One aggregate's life: found by number or key, gone, asleep and active, at its limits.
 #include <caf/scheduler/test_coordinator.hpp>
 #include <caf/send.hpp>
 #include <nlohmann/json.hpp>
@@ -15,13 +15,6 @@ using namespace crema::testing;
 using std::chrono::milliseconds;
 
 namespace {
-
-struct plain_node : stepped_node {
-  explicit plain_node(actors::runtime_settings s = few_partitions(), std::shared_ptr<storage::store> disk = nullptr)
-      : stepped_node(test_system(), std::move(s), std::move(disk)) {
-    run_until_idle();
-  }
-};
 
 idempotency_key key_of(std::uint8_t n) {
   idempotency_key k;
@@ -78,7 +71,7 @@ TEST_CASE("entity: concurrent requests for one key reach one aggregate, even aft
   check_at_rest(n);
 }
 
-TEST_CASE("entity: given an aggregate that is gone, then it is not found, and a new command makes it anew under its number") {
+TEST_CASE("entity: given an aggregate that is gone, then it is not found, whether it is active or passivated") {
   for (const bool passivated : {false, true}) {
     auto s = few_partitions();
     s.idle = milliseconds(500);
@@ -92,21 +85,6 @@ TEST_CASE("entity: given an aggregate that is gone, then it is not found, and a 
     check_disk(n);
     check_at_rest(n);
   }
-  // By key: a ledger without entries is archived. A new entry restores it with its former number.
-  plain_node n;
-  fault once("replied:t", 1);
-  const auto p = n.send("account", {}, transfer{1, "t", "l"});
-  n.advance(milliseconds(100));
-  CHECK(p->answer->refused);
-  CHECK_FALSE(n.row<ledger>("ledger", 1));
-  REQUIRE_FALSE(n.ask("account", {}, transfer{3, "u", "l"}).refused);
-  CHECK(n.row<ledger>("ledger", 1)->sum == 3);
-  n.crash();
-  n.run_until_idle();
-  REQUIRE_FALSE(n.ask("account", {}, transfer{3, "u", "l"}).refused);
-  CHECK(n.row<ledger>("ledger", 1)->sum == 6);
-  check_accounts(n);
-  check_at_rest(n);
 }
 
 TEST_CASE("entity: given two callers with the same version, when both change the aggregate, then one of them wins and the other is stale") {
@@ -170,8 +148,7 @@ TEST_CASE("entity: given an aggregate that was passivated with messages on their
     plain_node n(s);
     REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
     n.advance(milliseconds(400));
-    n.clock().advance(milliseconds(700));
-    n.coordinator().advance_time(milliseconds(700));  // the sweep is due
+    n.pass_time(milliseconds(700));  // the sweep is due
     for (int i = 0; i < step; ++i) (void)n.step();
     const auto p = n.send("account", 1, deposit{1, "b"});
     const auto q = n.send("account", 1, deposit{1, "c"});

@@ -34,8 +34,7 @@ actors::runtime_settings impatient() {
 }  // namespace
 
 TEST_CASE("escalation: a child is restarted alone up to the intensity, and one more failure restarts its supervisor") {
-  stepped_node n(test_system(), impatient());
-  n.run_until_idle();
+  plain_node n(impatient());
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   kill_again_and_again(n, 0, 3);
   n.advance(milliseconds(50));
@@ -59,8 +58,7 @@ TEST_CASE("escalation: a child is restarted alone up to the intensity, and one m
 TEST_CASE("escalation: failures that are further apart than the period do not escalate") {
   auto s = impatient();
   s.restart_period = milliseconds(1000);
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   for (int i = 0; i < 10; ++i) {
     kill_again_and_again(n, 0, 1);
     n.advance(milliseconds(400));
@@ -70,8 +68,7 @@ TEST_CASE("escalation: failures that are further apart than the period do not es
 }
 
 TEST_CASE("escalation: given a context that exceeds the restart intensity, then the node exits and reports the reason once") {
-  stepped_node n(test_system(), impatient());
-  n.run_until_idle();
+  plain_node n(impatient());
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
   kill_again_and_again(n, 0, 4 * 4 * 4 - 1);  // each of three supervisors tolerates three failures
   n.advance(milliseconds(50));
@@ -89,8 +86,7 @@ TEST_CASE("escalation: given a context that exceeds the restart intensity, then 
 TEST_CASE("escalation: given a bulkhead that outlives its supervisor, then its end does not fence off the partitions of its successor") {
   auto s = impatient();
   s.faults_enabled = true;
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   REQUIRE(n.node().add_fault({{"target", "account/supervisor"}, {"kind", "crash"}}));
   auto* const late = dynamic_cast<caf::resumable*>(caf::actor_cast<caf::abstract_actor*>(n.shared().directory.bulkhead(0).get()));
   auto& jobs = n.coordinator().jobs;
@@ -104,8 +100,7 @@ TEST_CASE("escalation: given a bulkhead that outlives its supervisor, then its e
 }
 
 TEST_CASE("escalation: given a root supervisor that terminates, then the node exits and reports it") {
-  stepped_node n(test_system(), impatient());
-  n.run_until_idle();
+  plain_node n(impatient());
   caf::anon_send_exit(n.node().root(), caf::exit_reason::kill);
   n.run_until_idle();
   CHECK_FALSE(n.failed_with.empty());

@@ -4,6 +4,7 @@
 #include "storage/store.hpp"
 #include "tests/actors/stepped_node.hpp"
 #include "tests/actors/test_system.hpp"
+#include "tests/support/observed_store.hpp"
 
 namespace crema::expired_snapshot_test {
 
@@ -14,44 +15,23 @@ using storage::table;
 namespace {
 
 // Expires the snapshot once, at the n-th read of one table.
-class impatient_store final : public storage::wrapping_store {
+class impatient_store final : public observed_store {
  public:
-  impatient_store() : wrapping_store(std::shared_ptr<storage::store>(storage::make_memory_store())) {}
+  impatient_store() : observed_store(storage::make_memory_store(), [this](read_kind, table t) { look(t); }) {}
 
   void expire(table t, int nth) {
     in_ = t;
     left_ = nth;
   }
   bool expired() const { return left_ <= 0; }
-  std::unique_ptr<storage::snapshot> read() const override { return std::make_unique<view>(*this, below_->read()); }
 
  private:
-  class view final : public storage::snapshot {
-   public:
-    view(const impatient_store& of, std::unique_ptr<storage::snapshot> below) : of_(of), below_(std::move(below)) {}
-    std::optional<std::string_view> get(table t, std::string_view key) const override {
-      of_.look(t);
-      return below_->get(t, key);
-    }
-    std::unique_ptr<storage::cursor> open(table t) const override {
-      of_.look(t);
-      return below_->open(t);
-    }
-    std::uint64_t count(table t) const override {
-      of_.look(t);
-      return below_->count(t);
-    }
-
-   private:
-    const impatient_store& of_;
-    const std::unique_ptr<storage::snapshot> below_;
-  };
-  void look(table t) const {
+  void look(table t) {
     if (t == in_ && left_ > 0 && --left_ == 0) throw storage::storage_error(storage::storage_errc::expired, "it took too long; ask again.");
   }
 
   table in_ = table::meta;
-  mutable int left_ = 0;
+  int left_ = 0;
 };
 
 struct node_on_impatience : stepped_node {

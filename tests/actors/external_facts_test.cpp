@@ -18,16 +18,6 @@ auto send_fact(shipping_node& n, std::uint64_t parcel, std::string text) {
   return n.send(std::move(r));
 }
 
-std::optional<rejection> resolve_only_letter(shipping_node& n, bool replay) {
-  const auto all = n.node().dead_letters({});
-  REQUIRE(all.size() == 1);
-  std::optional<rejection> answer = rejection::failed("no answer");
-  testing::resolve_dead_letter(n.node(), all[0]["id"].get<std::uint64_t>(), replay,
-                               [&](std::optional<rejection> why) { answer = std::move(why); });
-  n.run_until_idle();
-  return answer;
-}
-
 }  // namespace
 
 TEST_CASE("facts: an acknowledged fact survives a crash at any step, and takes effect once") {
@@ -77,8 +67,8 @@ TEST_CASE("facts: one for a number that does not exist is a dead letter, and all
   const auto sent = send_fact(n, number, "delivered");
   n.run_until_idle();
   CHECK(sent->ok());
-  CHECK(resolve_only_letter(n, true)->detail.ends_with("its receiver does not exist."));
-  CHECK_FALSE(resolve_only_letter(n, false));
+  CHECK(resolve_only_letter(n, backlog_action::retry)->detail.ends_with("its receiver does not exist."));
+  CHECK_FALSE(resolve_only_letter(n, backlog_action::drop));
   n.crash();
   n.run_until_idle();
   CHECK(n.node().dead_letters({}).empty());
@@ -89,7 +79,7 @@ TEST_CASE("facts: a dead-lettered fact can be replayed once the aggregate exists
   shipping_node n;
   send_fact(n, 1, "delivered");
   n.book("a");
-  CHECK_FALSE(resolve_only_letter(n, true));
+  CHECK_FALSE(resolve_only_letter(n, backlog_action::retry));
   CHECK(n.results_of(1) == "booked a, delivered, ");
 }
 

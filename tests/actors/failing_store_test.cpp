@@ -94,8 +94,7 @@ TEST_CASE("failing disk: given a failed batch, then none of its requests is ackn
   for (const auto& how : failures) {
     const auto disk = std::shared_ptr<storage::store>(storage::make_memory_store());
     const auto plan = std::make_shared<storage::fault_plan>();
-    stepped_node n(test_system(), few_partitions(), std::shared_ptr<storage::store>(storage::make_faulty_store(disk, plan)));
-    n.run_until_idle();
+    plain_node n(few_partitions(), std::shared_ptr<storage::store>(storage::make_faulty_store(disk, plan)));
     plan->fail_nth(storage::write_operation::commit, 1, how.code, how.after);
     const auto a = n.send("account", {}, deposit{1, "a"});
     const auto b = n.send("account", {}, transfer{2, "b", "l"});

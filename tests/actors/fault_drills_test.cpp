@@ -319,8 +319,7 @@ TEST_CASE("faults: given any supervised actor that is crashed twice, then it run
 TEST_CASE("faults: given a partition that is crashed more often than it may, then the failure goes up, given the root, the node gives up") {
   auto s = drill();
   s.restart_intensity = 2;
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   (void)add(n, {{"target", "account/partition-0"}, {"kind", "crash"}, {"count", 3}});
   n.advance(milliseconds(1300));
   CHECK(n.shared().board.all().at("account/bulkhead").restarts == 1);

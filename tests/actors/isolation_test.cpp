@@ -92,8 +92,7 @@ TEST_CASE("isolation: the time of a call that timed out is not charged to the ne
 }
 
 TEST_CASE("isolation: given several poison messages to one aggregate, then each delays the next by its own retries only") {
-  stepped_node n(test_system(), few_partitions());
-  n.run_until_idle();
+  plain_node n;
   const fault always("note:bad");
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "first"}).refused);
   for (int i = 0; i < 5; ++i)
@@ -126,8 +125,7 @@ TEST_CASE("isolation: the list of actors has the worst first, and one actor open
 }
 
 TEST_CASE("isolation: the list of actors has at most 100, and counts the others") {
-  stepped_node n(test_system(), few_partitions());
-  n.run_until_idle();
+  plain_node n;
   const auto accounts = GENERATE(100, 101);
   for (int i = 0; i < accounts; ++i) REQUIRE_FALSE(n.ask("account", {}, deposit{1, "d"}).refused);
   json report;

@@ -106,8 +106,7 @@ TEST_CASE(
 }
 
 TEST_CASE("kill: given an uncommitted step, when its partition restarts before the commit, then the next step builds on it") {
-  stepped_node n(test_system(), few_partitions());
-  n.run_until_idle();
+  plain_node n;
   REQUIRE_FALSE(n.ask("account", {}, deposit{100, "open"}).refused);
   const auto first = n.send("account", 1, deposit{10, "a"});
   const auto booking = n.send("account", 1, transfer{7, "t", "new"});

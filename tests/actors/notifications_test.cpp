@@ -45,24 +45,10 @@ actors::runtime_settings places(std::uint32_t n) {
   return s;
 }
 
-nlohmann::json only_dead_letter(stepped_node& n) {
-  const auto all = n.node().dead_letters({});
-  REQUIRE(all.size() == 1);
-  return all[0];
-}
-
-void replay(stepped_node& n, const nlohmann::json& letter) {
-  bool done = false;
-  resolve_dead_letter(n.node(), letter["id"].get<std::uint64_t>(), true, [&](std::optional<rejection> why) { done = !why; });
-  n.run_until_idle();
-  REQUIRE(done);
-}
-
 }  // namespace
 
 TEST_CASE("notifications: given more unavailable receivers than slots, then all other receivers are notified immediately") {
-  stepped_node n(test_system(), places(4));
-  n.run_until_idle();
+  plain_node n(places(4));
   n.sink->answers = [](const outgoing_notification& o) {
     return is_for(o, "bad") ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
   };
@@ -82,8 +68,7 @@ TEST_CASE("notifications: given more unavailable receivers than slots, then all 
 }
 
 TEST_CASE("notifications: given receivers who refuse for good, then theirs are dead letters after one try, and all others are told") {
-  stepped_node n(test_system(), places(2));
-  n.run_until_idle();
+  plain_node n(places(2));
   n.sink->answers = [](const outgoing_notification& o) {
     return is_for(o, "bad") ? delivery_report{verdict::failed, "it answered 422"} : delivery_report{verdict::succeeded};
   };
@@ -105,8 +90,7 @@ TEST_CASE("notifications: given receivers who refuse for good, then theirs are d
 }
 
 TEST_CASE("notifications: given receivers that hang, then tries that come again take half of the places at the most") {
-  stepped_node n(test_system(), places(4));
-  n.run_until_idle();
+  plain_node n(places(4));
   n.sink->answers = [](const outgoing_notification& o) {
     return is_for(o, "bad") ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
   };
@@ -121,8 +105,7 @@ TEST_CASE("notifications: given receivers that hang, then tries that come again 
 TEST_CASE("notifications: a notification that exceeds its attempts becomes a dead letter, and keeps its id when replayed") {
   auto s = places(2);
   s.notify_tries_max = 3;
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   n.sink->failures_left = 3;
   tell(n, "bad", 0, 1);
   n.advance(milliseconds(190 + 390));
@@ -135,7 +118,8 @@ TEST_CASE("notifications: a notification that exceeds its attempts becomes a dea
   check_at_rest(n);
   n.crash();
   n.run_until_idle();
-  replay(n, letter);
+  REQUIRE(only_dead_letter(n)["id"] == letter["id"]);
+  REQUIRE_FALSE(resolve_only_letter(n, backlog_action::retry));
   REQUIRE(n.sink->delivered.size() == 1);
   CHECK(n.sink->tries == std::map<std::string, int>{{n.sink->delivered[0].id, 4}});
   CHECK(n.node().dead_letters({}).empty());
@@ -145,8 +129,7 @@ TEST_CASE("notifications: a notification that exceeds its attempts becomes a dea
 TEST_CASE("notifications: an expired notification becomes a dead letter, even across restarts") {
   auto s = places(2);
   s.notify_age_max = milliseconds(5000);
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 1);
   n.advance(milliseconds(3000));
@@ -161,8 +144,7 @@ TEST_CASE("notifications: an expired notification becomes a dead letter, even ac
 }
 
 TEST_CASE("notifications: given a receiver that requests a delay, then no attempt is made before it ends") {
-  stepped_node n(test_system(), places(2));
-  n.run_until_idle();
+  plain_node n(places(2));
   n.sink->answers = [](const outgoing_notification&) { return delivery_report{verdict::retry, "busy", milliseconds(7000)}; };
   tell(n, "bad", 0, 1);
   n.sink->answers = nullptr;
@@ -195,8 +177,7 @@ TEST_CASE("notifications: an id names the system and the history: other data, ot
 TEST_CASE("limits: given a full outbox, then only what would add to it is refused, and health says so") {
   auto s = places(2);
   s.outbox_max = 4;
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   n.sink->failures_left = for_ever;
   tell(n, "bad", 0, 4);
   CHECK(testing::health_of(n)["outbox"]["status"] == "DEGRADED");
@@ -218,8 +199,7 @@ TEST_CASE(
   constexpr int letters = 11500;  // beyond what the dispatcher keeps in memory
   auto s = few_partitions();
   s.active_max = 1000;
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   n.sink->failures_left = for_ever;
   REQUIRE_FALSE(n.ask("account", {}, deposit{0, "0"}).refused);
   answers all;
@@ -243,8 +223,7 @@ TEST_CASE(
 }
 
 TEST_CASE("notifications: a notification is sent only after its step is committed") {
-  stepped_node n(test_system(), few_partitions());
-  n.run_until_idle();
+  plain_node n;
   (void)n.send("account", {}, deposit{1, "a"});
   n.run_actors();
   CHECK(n.sink->delivered.empty());
@@ -263,8 +242,7 @@ TEST_CASE(
   for (const bool killed : {false, true}) {
     for (int step = 0, left = 1; left > 0; ++step) {
       CAPTURE(killed, step);
-      stepped_node n(test_system(), few_partitions());
-      n.run_until_idle();
+      plain_node n;
       n.sink->failures_left = 1;
       answers all;
       for (int i = 0; i < 3; ++i) all.push_back(n.send("account", {}, deposit{1, std::to_string(i)}));
@@ -286,8 +264,7 @@ TEST_CASE(
 }
 
 TEST_CASE("notifications: given free places, then what one person is told about one thing waits for what came before it") {
-  stepped_node n(test_system(), places(4));
-  n.run_until_idle();
+  plain_node n(places(4));
   n.sink->hangs = [](const outgoing_notification& o) { return o.text == "to ann: first"; };
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: first"}).refused);
   REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to ann: second"}).refused);
@@ -303,8 +280,7 @@ TEST_CASE(
     CAPTURE(seed);
     auto settings = places(4);
     settings.notify_tries_max = 2;
-    stepped_node n(test_system(), settings);
-    n.run_until_idle();
+    plain_node n(settings);
     rng random(seed);
     n.sink->answers = [&](const outgoing_notification&) {
       return delivery_report{random.one_in(3) ? verdict::retry : random.one_in(10) ? verdict::failed : verdict::succeeded, "no"};

@@ -111,8 +111,7 @@ actors::runtime_settings with_slow_ledger(const experiment& e) {
 
 goodput of_asks(const experiment& e, rng& random, const std::function<void(stepped_node&, std::int64_t)>& each_ms = {}) {
   goodput seen;
-  stepped_node n(test_system(), with_slow_ledger(e));
-  n.run_until_idle();
+  plain_node n(with_slow_ledger(e));
   const auto arrivals_ms = e.arrivals_ms(random);
   seen.servable = e.servable(arrivals_ms, actors::bulkhead_settings().call_timeout.count() - e.service_max_ms);
   const auto make = [&](std::size_t i) { return request_for(n, "account", transfer{1, "t", std::to_string(i)}); };

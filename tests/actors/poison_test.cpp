@@ -3,8 +3,7 @@
 
 #include "actors/supervision/services.hpp"
 #include "tests/actors/backlogs.hpp"
-#include "tests/actors/books.hpp"
-#include "tests/actors/test_system.hpp"
+#include "tests/actors/scenarios.hpp"
 
 namespace crema::poison_test {
 
@@ -13,22 +12,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
-actors::runtime_settings small() {
-  actors::runtime_settings s;
-  s.partitions = 2;
-  return s;
-}
-
-struct poison_node : stepped_node {
-  explicit poison_node(actors::runtime_settings s = small()) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
-
+struct poison_node : plain_node {
   std::uint64_t opened(std::int64_t amt = 100) { return ask("account", {}, deposit{amt, "open"}).resource.id; }
-  void settle_letter(std::uint64_t id, bool replay) {
-    bool told = false;
-    resolve_dead_letter(node(), id, replay, [&](std::optional<rejection> why) { told = !why; });
-    run_until_idle();
-    CHECK(told);
-  }
 };
 
 int thrown(const std::string& name) { return for_ever - armed_faults().at(name); }
@@ -73,16 +58,13 @@ TEST_CASE("poison: a replayed dead letter fails again while the cause persists, 
       n.crash();
       n.run_until_idle();
     }
-    auto letters = n.node().dead_letters({});
-    REQUIRE(letters.size() == 1);
-    const auto first = letters[0]["id"].get<std::uint64_t>();
-    n.settle_letter(first, true);
+    const auto first = only_dead_letter(n)["id"];
+
+    CHECK_FALSE(resolve_only_letter(n, backlog_action::retry));
     n.advance(milliseconds(20000));  // the back-off continues from its previous value
-    letters = n.node().dead_letters({});
-    REQUIRE(letters.size() == 1);
-    CHECK(letters[0]["id"] != first);
+    CHECK(only_dead_letter(n)["id"] != first);
     always.heal();
-    n.settle_letter(letters[0]["id"].get<std::uint64_t>(), true);
+    CHECK_FALSE(resolve_only_letter(n, backlog_action::retry));
     n.advance(milliseconds(100));
     CHECK(n.row<shadow>("shadow", id)->tags == "open,b,");
     CHECK(n.node().dead_letters({}).empty());
@@ -120,7 +102,7 @@ TEST_CASE("poison: given a dead letter, when it is dropped, then it is gone and 
   (void)n.ask("account", id, deposit{1, "b"});
   n.advance(milliseconds(2000));
   always.heal();
-  n.settle_letter(n.node().dead_letters({})[0]["id"].get<std::uint64_t>(), false);
+  CHECK_FALSE(resolve_only_letter(n, backlog_action::drop));
   n.advance(milliseconds(2000));
   CHECK(n.node().dead_letters({}).empty());
   CHECK(n.row<shadow>("shadow", id)->tags == "open,");
@@ -213,6 +195,7 @@ TEST_CASE("poison: given a decider that throws after its partner's step, then th
   check_at_rest(n);
   CHECK_FALSE(n.ask("account", id, transfer{7, "t", "l"}).refused);
   CHECK(n.row<ledger>("ledger", 1)->sum == 7);
+  check_at_rest(n);
 }
 
 TEST_CASE(

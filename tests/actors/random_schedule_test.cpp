@@ -33,11 +33,7 @@ class player {
     std::swap(jobs.front(), jobs[below(jobs.size())]);
     n_.coordinator().run_once();
   }
-  void pass_time() {
-    const auto d = milliseconds(1 + below(5));
-    n_.clock().advance(d);
-    n_.coordinator().advance_time(d);
-  }
+  void pass_time() { n_.pass_time(milliseconds(1 + below(5))); }
 
  private:
   stepped_node& n_;
@@ -116,8 +112,7 @@ void accounts_in_trouble(bool faults, const trouble& meanwhile) {
     s.idle = milliseconds(seed % 2 == 0 ? 20 : 30000);
     s.restart_intensity = 1000;
     s.backoff_max = milliseconds(50);
-    stepped_node n(test_system(), s);
-    n.run_until_idle();
+    plain_node n(s);
     player p(n, seed);
     fault now_and_then("note:sour", 3), in_the_middle("replied:sour", 2), partner("book:sour", 2);
     struct request {

@@ -14,10 +14,6 @@ namespace {
 
 constexpr std::uint16_t shadows = 2, desk = 3;
 
-struct plain_node : stepped_node {
-  explicit plain_node(actors::runtime_settings s = few_partitions()) : stepped_node(test_system(), std::move(s)) { run_until_idle(); }
-};
-
 }  // namespace
 
 TEST_CASE("safeguard: given a step that is not on disk yet, when its aggregate would be passivated, then it stays active and goes on") {

@@ -69,6 +69,14 @@ actors::runtime_settings few_partitions();
 /// One step per commit, which separates effects that are otherwise released together.
 actors::runtime_settings lanes_one_by_one();
 
+/// A node of test_system() that has started, and is idle.
+struct plain_node : stepped_node {
+  explicit plain_node(actors::runtime_settings s = few_partitions(), std::shared_ptr<storage::store> disk = nullptr)
+      : stepped_node(test_system(), std::move(s), std::move(disk)) {
+    run_until_idle();
+  }
+};
+
 /// The contexts in use with the default settings. No scenario reaches the others.
 inline std::vector<context_declaration> used_contexts(system_declaration system) {
   std::erase_if(system.contexts, [](const context_declaration& c) { return !c.is_used({}); });

@@ -121,8 +121,7 @@ TEST_CASE(
   const std::vector<std::vector<bool>> orders = {
       {false, false}, {false, true}, {false, true, false}, {false, false, true}, {true, false, true, false, true}};
   for (const auto& words : orders) {
-    stepped_node n(test_system(), few_partitions());
-    n.run_until_idle();
+    plain_node n;
     const auto told = std::make_shared<std::size_t>(0);
     for (const bool running : words)
       n.node().switch_context("shadow", running, [told](std::optional<rejection> why) { *told += why ? 0U : 1U; });

@@ -23,8 +23,7 @@ struct figures {
 
 void work_for_a_millisecond(stepped_node& n) {
   for (int done = 0; done < steps_per_ms && n.step(); ++done) {}
-  n.clock().advance(milliseconds(1));
-  n.coordinator().advance_time(milliseconds(1));
+  n.pass_time(milliseconds(1));
 }
 
 /// Measures the shadows' requests, one per millisecond, while the accounts receive their commands.
@@ -32,8 +31,7 @@ figures beside_accounts(bool that_fail) {
   auto s = few_partitions();
   s.faults_enabled = true;
   s.active_max = 2 * arrivals;
-  stepped_node n(test_system(), s);
-  n.run_until_idle();
+  plain_node n(s);
   n.shared().contexts[2].last_id = arrivals;  // the lower numbers are those of the accounts' shadows
   if (that_fail) REQUIRE(n.node().add_fault({{"target", "account"}, {"kind", "throw"}}));
   n.run_until_idle();

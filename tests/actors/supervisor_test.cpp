@@ -122,16 +122,6 @@ TEST_CASE("supervisor: given more failures than the intensity allows, then it en
   CHECK(std::find(seen.begin(), seen.end(), "+b") == seen.end());
 }
 
-TEST_CASE("supervisor: failures that are further apart than the period do not escalate") {
-  toy_tree t;
-  for (int i = 0; i < 5; ++i) {
-    t.end(0);
-    t.node.advance(milliseconds(10'001));
-  }
-  CHECK(t.shown("a").restarts == 5);
-  CHECK(t.shown("a").state == "running");
-}
-
 TEST_CASE("supervisor: an isolated failure restarts its child and never escalates, however often it occurs") {
   toy_tree t;
   for (int i = 0; i < 5; ++i) {

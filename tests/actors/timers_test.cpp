@@ -13,8 +13,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-struct timer_node : stepped_node {
-  timer_node() : stepped_node(test_system(), few_partitions()) { run_until_idle(); }
+struct timer_node : plain_node {
   std::string tags() { return row<account>("account", 1)->tags; }
 };
 
@@ -58,11 +57,9 @@ TEST_CASE("timers: given a crash at any step around the firing, then each fires 
       CAPTURE(items, step);
       auto s = few_partitions();
       s.batch_items_max = items;
-      stepped_node n(test_system(), s);
-      n.run_until_idle();
+      plain_node n(s);
       for (const auto* tag : {"a", "b"}) (void)n.ask("account", {}, remind_later{10, tag});
-      n.clock().advance(milliseconds(10));
-      n.coordinator().advance_time(milliseconds(10));
+      n.pass_time(milliseconds(10));
       left = 1;
       for (int i = 0; i < step && left > 0; ++i) left = n.step() ? 1 : 0;
       n.crash();
@@ -85,8 +82,7 @@ TEST_CASE("timers: given a timer service that is killed at any step, with or wit
       left = 1;
       for (int i = 0; i < step && left > 0; ++i) {
         if (n.step()) continue;
-        n.clock().advance(milliseconds(1));
-        n.coordinator().advance_time(milliseconds(1));
+        n.pass_time(milliseconds(1));
         left = n.rows_in(storage::table::timers) > 0 || n.coordinator().has_job() ? 1 : 0;
       }
       caf::anon_send_exit(n.shared().directory.timers.get(), caf::exit_reason::kill);

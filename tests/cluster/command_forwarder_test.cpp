@@ -142,12 +142,13 @@ TEST_CASE("command forwarder: given a leader that is still answering earlier com
   CHECK(all.under_way.size() == second.size());
 }
 
-TEST_CASE("command forwarder: given no leader, when a command times out, then its outcome is not done") {
+TEST_CASE("command forwarder: given no leader, when a command times out, then it is not done, or unknown if it has a key") {
   two_nodes all;
-  const auto answer = all.order(*all.n1);
+  const auto key = GENERATE(std::optional<idempotency_key>(), std::optional(a_key()));
+  const auto answer = all.order(*all.n1, key);
   all.pass(5000);
   REQUIRE(answer->has_value());
-  CHECK((*answer)->refused->kind == stopped);
+  CHECK((*answer)->refused->kind == (key ? unknown : stopped));  // an earlier attempt with that key may have executed it
 }
 
 TEST_CASE("command forwarder: given a leader that is lost with a command, then the next one gets it under the same key") {
@@ -186,13 +187,6 @@ TEST_CASE("command forwarder: given no response, when a command times out, then 
   all.pass(5000);
   REQUIRE(answer->has_value());
   CHECK((*answer)->refused->kind == unknown);
-}
-
-TEST_CASE("command forwarder: given no leader, when a command with a key times out, then an earlier attempt may have executed it") {
-  two_nodes all;
-  const auto answer = all.order(*all.n1, a_key());
-  all.pass(5000);
-  CHECK(answer->value().refused->kind == unknown);
 }
 
 TEST_CASE("command forwarder: given a leader here that lost its majority with a command, when no other is found, then nobody knows") {
@@ -298,8 +292,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE(
-    "command forwarder: given an undetected loss of leadership, when the old leader rejects a command, then it goes to the next leader") {
+TEST_CASE("command forwarder: given a leader that has failed or hands over, when it refuses its commands, then they go to the next one") {
   two_nodes all;
   const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
   first->how = fake::facade::mode::hold;
@@ -307,7 +300,8 @@ TEST_CASE(
   const auto here = all.order(*all.n1), elsewhere = all.order(*all.n2);
   all.deliver();
   REQUIRE(first->held.size() == 2);
-  first->injected.push_back({{"kind", "zombie"}});  // not alive, as its journal has failed
+  SECTION("its journal has failed, and nobody knows yet") { first->injected.push_back({{"kind", "zombie"}}); }
+  SECTION("it hands over") { all.n1->set_leader({1, "", nullptr}); }
   for (const auto& h : first->held) h.second({rejection{stopped, "The node is stopping.", {}, 0}, {}, false});
   all.deliver();
   CHECK_FALSE(here->has_value());
@@ -335,29 +329,6 @@ TEST_CASE("command forwarder: given a restarted node, when an answer from before
   node->held[0].second({rejection{rejection_kind::conflict, "not for this one", {}, 0}, {}, false});
   all.deliver();
   CHECK_FALSE(later->has_value());
-}
-
-TEST_CASE(
-    "command forwarder: given a leader that hands over, when it refuses what it has, then that waits for the next leader, wherever it was "
-    "asked") {
-  two_nodes all;
-  const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
-  first->how = fake::facade::mode::hold;
-  all.lead(1, "n1", first);
-  const auto here = all.order(*all.n1), elsewhere = all.order(*all.n2);
-  all.deliver();
-  all.n1->set_leader({1, "", nullptr});
-  REQUIRE(first->held.size() == 2);
-  for (const auto& h : first->held) h.second({rejection{stopped, "The node is stopping.", {}, 0}, {}, false});
-  all.deliver();
-  CHECK_FALSE(here->has_value());
-  CHECK_FALSE(elsewhere->has_value());
-  all.lead(2, "n2", second);
-  all.deliver();
-  for (const auto& answer : {here, elsewhere}) {
-    REQUIRE(answer->has_value());
-    CHECK_FALSE((*answer)->refused);
-  }
 }
 
 TEST_CASE("command forwarder: given a local node that stopped without responding, then only commands with a key go to the next leader") {

@@ -34,7 +34,6 @@ struct setup {
     r.host = r.target.starts_with("/actuator") || r.target == "/makeZombie" ? "localhost:1" : "h:1";  // for the management guard
     r.remote_address = "127.0.0.1";
     r.content_type = "application/json";
-    r.remote_address = "127.0.0.1";
     return r;
   }
   response run(const request& r) {

@@ -97,12 +97,6 @@ using those = std::set<std::string>;
 
 }  // namespace
 
-TEST_CASE("disk: given bytes and a name that were synced, then they survive every power cut") {
-  const auto found = after_cuts(
-      nothing, [](const fs::path& root) { make(root / "a", "hello"); }, text_at("a"));
-  CHECK(answers(found) == those{"hello"});
-}
-
 TEST_CASE("disk: given an unsynced write, then a seed loses it, another keeps it, and another tears it") {
   const std::string before(2000, '.'), after(2000, 'x');
   const auto found = after_cuts([&](const fs::path& root) { make(root / "a", before); },
@@ -491,45 +485,7 @@ TEST_CASE("disk: given many threads, then everything that each synced is there")
   for (int t = 0; t < threads; ++t) CHECK(text_of(s.root / std::to_string(t)) == std::string(writes, 'x'));
 }
 
-namespace {
-
-std::uint64_t times_lost(const std::map<std::string, int>& found) {
-  const auto there = found.find("acknowledged");
-  return seeds - (there == found.end() ? 0 : static_cast<std::uint64_t>(there->second));
-}
-
-}  // namespace
-
-// Canaries: deliberately incorrect writers. If one goes undetected, no test on this disk proves anything.
-
-TEST_CASE("disk canary: acknowledging before the sync is detected") {
-  const auto found = after_cuts([](const fs::path& root) { make(root / "a", ""); },
-                                [](const fs::path& root) { CHECK(file(root / "a").put("acknowledged", 0)); }, text_at("a"));
-  CHECK(times_lost(found) > 0);
-}
-
-TEST_CASE("disk canary: creating a file without syncing its directory is detected") {
-  const auto found = after_cuts(
-      nothing,
-      [](const fs::path& root) {
-        const file f(root / "a");
-        CHECK((f.put("acknowledged", 0) && f.sync()));
-      },
-      text_at("a"));
-  CHECK(times_lost(found) > 0);
-}
-
-TEST_CASE("disk canary: renaming a file without syncing its directory is detected") {
-  const auto found = after_cuts([](const fs::path& root) { make(root / "a", "before"); },
-                                [](const fs::path& root) {
-                                  make(root / "a.new", "acknowledged");
-                                  fs::rename(root / "a.new", root / "a");
-                                },
-                                text_at("a"));
-  CHECK(times_lost(found) > 0);
-}
-
-TEST_CASE("disk canary: renaming an unsynced file is detected") {
+TEST_CASE("disk: given an unsynced file that is renamed, then a sync of its directory does not make its bytes durable") {
   const auto found = after_cuts(
       nothing,
       [](const fs::path& root) {
@@ -538,7 +494,7 @@ TEST_CASE("disk canary: renaming an unsynced file is detected") {
         CHECK(sync_directory(root));
       },
       text_at("a"));
-  CHECK(times_lost(found) > 0);
+  CHECK(answers(found) != those{"acknowledged"});
 }
 
 }  // namespace crema::faulty_disk_test

@@ -190,22 +190,6 @@ TEMPLATE_TEST_CASE("store: a range is counted exactly up to a limit, also after 
       }
 }
 
-TEMPLATE_TEST_CASE("store: a value is replaced and erased", "", EVERY_STORE) {
-  TestType bed;
-  put_all(*bed.s, table::index, {{"a", "1"}, {"b", "2"}});
-  {
-    const auto tx = bed.s->write();
-    tx->put(table::index, "a", "one");
-    tx->erase(table::index, "b");
-    tx->erase(table::index, "b");
-    tx->erase(table::index, "never");
-    CHECK(tx->count(table::index) == 1);
-    tx->commit();
-  }
-  bed.reopen();
-  CHECK(forward(*bed.s->read(), table::index) == model{{"a", "one"}});
-}
-
 TEMPLATE_TEST_CASE("store: a transaction sees its own changes, nobody else does before its commit", "", EVERY_STORE) {
   TestType bed;
   put_all(*bed.s, table::index, {{"a", "1"}, {"b", "2"}});

@@ -234,7 +234,7 @@ TEST_CASE("declaration: a command that two contexts handle") {
   add_bill(b);
   b.context<cup>("cup", "cup", "cups").handles<pour>();
   b.context<false_bill>("forged", "forged", "forgeries").handles<charge>();
-  CHECK_THROWS_AS(std::move(b).build(), std::logic_error);
+  CHECK_THROWS_WITH(std::move(b).build(), Contains("'charge' is declared twice"));
 }
 
 TEST_CASE("declaration: a verb for a command that the context does not handle") {

@@ -4,28 +4,13 @@
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/queries/queries.hpp"
 #include "tests/storage/small_system.hpp"
+#include "tests/support/observed_store.hpp"
 
 namespace crema::storage::history_test {
 
 using namespace small;
 
 namespace {
-
-/// Counts journal accesses, one per record read.
-class counting_snapshot : public snapshot {
- public:
-  explicit counting_snapshot(std::unique_ptr<snapshot> below) : below_(std::move(below)) {}
-  std::optional<std::string_view> get(table t, std::string_view key) const override { return below_->get(t, key); }
-  std::unique_ptr<cursor> open(table t) const override {
-    if (t == table::journal) ++looks;
-    return below_->open(t);
-  }
-  std::uint64_t count(table t) const override { return below_->count(t); }
-  mutable std::size_t looks = 0;
-
- private:
-  std::unique_ptr<snapshot> below_;
-};
 
 struct whole_history {
   std::vector<std::uint64_t> offsets;
@@ -41,12 +26,14 @@ whole_history read_all(const store& disk, std::uint64_t id, std::uint64_t from =
   q.scan_limit = scan_limit;
   whole_history all;
   for (bool at_end = false; !at_end;) {
-    const counting_snapshot now(disk.read());  // a new snapshot for each page, as in a real reader
+    std::size_t looks = 0;  // one per record read
+    // A new snapshot for each page, as in a real reader.
+    const testing::observed_snapshot now(disk.read(), testing::count_cursors(table::journal, looks));
     const auto page = read_events(now, types, q);
     for (const auto& e : page.events) all.offsets.push_back(e.offset);
     REQUIRE(page.events.size() <= q.limit);
-    all.looks += now.looks;
-    all.looks_a_page_max = std::max(all.looks_a_page_max, now.looks);
+    all.looks += looks;
+    all.looks_a_page_max = std::max(all.looks_a_page_max, looks);
     q.from = page.next;
     q.trail = page.trail;
     at_end = page.at_end;

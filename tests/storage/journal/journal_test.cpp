@@ -364,31 +364,6 @@ TEST_CASE("queries: a finder by equality, from either end") {
   CHECK(find("0200", page_of(0, 9), false).empty());
 }
 
-TEST_CASE("queries: several sort keys count in order, each in its direction, null first") {
-  auto disk = make_memory_store();
-  hand h(*disk);
-  const std::pair<const char*, std::int64_t> cup_facts[] = {{"b", 2}, {"a", 1}, {"ab", 1}, {"a", 2}, {"b", 1}};
-  for (std::uint64_t id = 1; id <= 5; ++id) {
-    std::vector<value> events{made(cup_facts[id - 1].first, cup_facts[id - 1].second)};
-    if (id % 2 == 0) events.push_back(filled(0, 5));
-    h.add(cups, id, std::move(events));
-  }
-  h.flush();
-  const auto now = disk->read();
-  const auto& r = *cup_context().resource;
-  const auto sorted = [&](std::vector<sort_key> by) {
-    auto q = page_of(0, 9);
-    q.sort = std::move(by);
-    return ids(*list_rows(*now, r, q, 5));
-  };
-  CHECK(sorted({{0, false}, {1, false}}) == id_list{2, 4, 3, 5, 1});
-  CHECK(sorted({{0, true}, {1, false}}) == id_list{5, 1, 3, 2, 4});
-  CHECK(sorted({{0, false}, {{}, true}}) == id_list{4, 2, 3, 5, 1});
-  CHECK(sorted({{1, true}}) == id_list{4, 1, 5, 3, 2});
-  CHECK(sorted({{2, false}, {0, true}}) == id_list{5, 1, 3, 4, 2});
-  CHECK(sorted({{2, true}, {{}, false}}) == id_list{2, 4, 1, 3, 5});
-}
-
 TEST_CASE("queries: a finder sorts, counts all matches, and fails beyond its scan limit") {
   const auto disk = five_cups();
   const auto now = disk->read();

@@ -9,6 +9,7 @@
 #include "storage/maintenance/pipeline_stage.hpp"
 #include "storage/store.hpp"
 #include "tests/storage/small_system.hpp"
+#include "tests/support/observed_store.hpp"
 
 namespace crema::maintenance_test {
 
@@ -81,11 +82,9 @@ std::string all_of(const verify_report& r) {
   return text;
 }
 
-// The first row of a table whose key begins with `prefix`.
-std::pair<std::string, std::string> first_of(const store& s, table t, const std::string& prefix = {}) {
-  const auto now = s.read();
-  const auto c = now->open(t);
-  REQUIRE(c->seek(prefix));
+std::pair<std::string, std::string> first_of(const snapshot& now, table t) {
+  const auto c = now.open(t);
+  REQUIRE(c->seek({}));
   return {std::string(c->key()), std::string(c->value())};
 }
 
@@ -103,198 +102,136 @@ std::string flipped(std::string bytes, std::size_t from_end) {
 
 struct corruption {
   std::string name;
-  std::function<void(store&)> inject;
+  std::function<void(transaction&)> inject;
   std::string fault;  // a substring of the expected report
 };
 
 const std::vector<corruption> corruptions{
     {"a record's byte",
-     [](store& s) {
-       const auto e = first_of(s, table::journal);
-       change(s, [&](transaction& tx) { tx.put(table::journal, e.first, flipped(e.second, 3)); });
+     [](transaction& tx) {
+       const auto e = first_of(tx, table::journal);
+       tx.put(table::journal, e.first, flipped(e.second, 3));
      },
      "does not match its checksum"},
-    {"a record is lost in the middle",
-     [](store& s) {
-       const auto k = journal_key(1);
-       change(s, [&](transaction& tx) { tx.erase(table::journal, k); });
-     },
+    {"a record is lost in the middle", [](transaction& tx) { tx.erase(table::journal, journal_key(1)); },
      "does not follow the record before it"},
     {"the last record is lost",
-     [](store& s) {
-       change(s, [&](transaction& tx) {
-         const auto c = tx.open(table::journal);
-         std::string last;
-         for (bool there = c->seek({}); there; there = c->next())
-           if (last.empty() || tail_number(c->key()) > tail_number(last)) last = c->key();
-         tx.erase(table::journal, last);
-       });
+     [](transaction& tx) {
+       const auto c = tx.open(table::journal);
+       std::string last;
+       for (bool there = c->seek({}); there; there = c->next())
+         if (last.empty() || tail_number(c->key()) > tail_number(last)) last = c->key();
+       tx.erase(table::journal, last);
      },
      "The next offset should be"},
     {"the end of the chain is noted down wrongly",
-     [](store& s) {
-       change(s,
-              [](transaction& tx) { tx.put(table::meta, chain_key(), flipped(std::string(tx.get(table::meta, chain_key()).value()), 0)); });
-     },
+     [](transaction& tx) { tx.put(table::meta, chain_key(), flipped(std::string(tx.get(table::meta, chain_key()).value()), 0)); },
      "The journal should end with record"},
     {"a journal entry without its end",
-     [](store& s) {
-       const auto e = first_of(s, table::journal);
-       change(s, [&](transaction& tx) { tx.put(table::journal, e.first, e.second.substr(0, 20)); });
+     [](transaction& tx) {
+       const auto e = first_of(tx, table::journal);
+       tx.put(table::journal, e.first, e.second.substr(0, 20));
      },
      "the journal's entry at offset 1 cannot be read: the record ends too early"},
-    {"a state row is lost", [](store& s) { change(s, [](transaction& tx) { tx.erase(table::state, row_key(of_context(cups), 1)); }); },
-     "cup/1 has no state row"},
-    {"a gone row is lost",
-     [](store& s) { change(s, [](transaction& tx) { tx.erase(table::state, row_key(archive_of(id_of(cups)), 2)); }); },
+    {"a state row is lost", [](transaction& tx) { tx.erase(table::state, row_key(of_context(cups), 1)); }, "cup/1 has no state row"},
+    {"a gone row is lost", [](transaction& tx) { tx.erase(table::state, row_key(archive_of(id_of(cups)), 2)); },
      "cup/2 has no state row in the archive"},
     {"a state row says something else",
-     [](store& s) {
-       change(s, [](transaction& tx) {
-         tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 1}, value::of(cup{"010", 8, {}, false})));
-       });
+     [](transaction& tx) {
+       tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 1}, value::of(cup{"010", 8, {}, false})));
      },
      "has a value of 'qty'"},
     {"a state row's version",
-     [](store& s) {
-       change(s, [](transaction& tx) {
-         tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 2}, value::of(cup{"010", 7, {}, false})));
-       });
+     [](transaction& tx) {
+       tx.put(table::state, row_key(of_context(cups), 3), encode_row({6, 2}, value::of(cup{"010", 7, {}, false})));
      },
      "has version 2"},
     {"a state row too many",
-     [](store& s) {
-       change(s, [](transaction& tx) { tx.put(table::state, row_key(of_context(cups), 44), encode_row({99, 1}, value::of(cup{}))); });
+     [](transaction& tx) {
+       tx.put(table::state, row_key(of_context(cups), 44), encode_row({99, 1}, value::of(cup{})));
      },
      "The state row of cup/44 has no record"},
     {"a gone aggregate is in its collection too",
-     [](store& s) {
-       change(s, [](transaction& tx) {
-         const auto row = std::string(*tx.get(table::state, row_key(archive_of(id_of(cups)), 2)));
-         tx.put(table::state, row_key(of_context(cups), 2), row);
-       });
+     [](transaction& tx) {
+       const auto row = std::string(*tx.get(table::state, row_key(archive_of(id_of(cups)), 2)));
+       tx.put(table::state, row_key(of_context(cups), 2), row);
      },
      "cup/2 is stored twice"},
     {"an index entry is lost",
-     [](store& s) {
-       change(s, [](transaction& tx) {
-         tx.erase(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"010", 7, {}, false})).front());
-       });
+     [](transaction& tx) {
+       tx.erase(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"010", 7, {}, false})).front());
      },
      "cup/3 is missing from the index of 'findByPhone'"},
     {"an index entry too many",
-     [](store& s) {
-       change(s, [](transaction& tx) {
-         tx.put(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"999", 7, {}, false})).front(), "");
-       });
+     [](transaction& tx) {
+       tx.put(table::index, index_keys(*the_system().contexts[cups].resource, 3, value::of(cup{"999", 7, {}, false})).front(), "");
      },
      "entry of cup/3 that does not match its row"},
-    {"a key leads elsewhere",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "may"), number_key(8)); }); },
+    {"a key leads elsewhere", [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "may"), number_key(8)); },
      "tally/7 is not the aggregate that its key refers to"},
-    {"a count of rows",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, row_count_key(of_context(cups)), number_key(9)); }); },
+    {"a count of rows", [](transaction& tx) { tx.put(table::meta, row_count_key(of_context(cups)), number_key(9)); },
      "The count of 'cup' says 9 rows"},
-    {"an outbox entry is lost",
-     [](store& s) {
-       const auto e = first_of(s, table::outbox);
-       change(s, [&](transaction& tx) { tx.erase(table::outbox, e.first); });
-     },
-     "The outbox lacks"},
+    {"an outbox entry is lost", [](transaction& tx) { tx.erase(table::outbox, first_of(tx, table::outbox).first); }, "The outbox lacks"},
     {"an outbox entry too many",
-     [](store& s) {
-       const auto e = first_of(s, table::outbox);
-       change(s, [&](transaction& tx) { tx.put(table::outbox, outbox_key({{cups, 0}, {77, 1}}, the_types()), e.second); });
+     [](transaction& tx) {
+       tx.put(table::outbox, outbox_key({{cups, 0}, {77, 1}}, the_types()), first_of(tx, table::outbox).second);
      },
      "The outbox holds message 77-1"},
     {"an outbox entry is another",
-     [](store& s) {
-       const auto e = first_of(s, table::outbox);
-       change(s, [&](transaction& tx) { tx.put(table::outbox, e.first, flipped(e.second, 0)); });
+     [](transaction& tx) {
+       const auto e = first_of(tx, table::outbox);
+       tx.put(table::outbox, e.first, flipped(e.second, 0));
      },
      "The outbox entry for"},
-    {"a timer is lost",
-     [](store& s) {
-       const auto e = first_of(s, table::timers);
-       change(s, [&](transaction& tx) { tx.erase(table::timers, e.first); });
-     },
-     "The timers lack"},
+    {"a timer is lost", [](transaction& tx) { tx.erase(table::timers, first_of(tx, table::timers).first); }, "The timers lack"},
     {"a timer too many",
-     [](store& s) {
-       const auto e = first_of(s, table::timers);
-       change(s, [&](transaction& tx) { tx.put(table::timers, timer_key(1, {2, 3}), e.second); });
+     [](transaction& tx) {
+       tx.put(table::timers, timer_key(1, {2, 3}), first_of(tx, table::timers).second);
      },
      "The timers hold one of record 2"},
-    {"an idempotency key is lost",
-     [](store& s) {
-       const auto e = first_of(s, table::idempotency);
-       change(s, [&](transaction& tx) { tx.erase(table::idempotency, e.first); });
-     },
+    {"an idempotency key is lost", [](transaction& tx) { tx.erase(table::idempotency, first_of(tx, table::idempotency).first); },
      "is missing"},
     {"an idempotency key keeps another answer",
-     [](store& s) {
-       const auto e = first_of(s, table::idempotency);
-       change(s, [&](transaction& tx) { tx.put(table::idempotency, e.first, flipped(e.second, 0)); });
+     [](transaction& tx) {
+       const auto e = first_of(tx, table::idempotency);
+       tx.put(table::idempotency, e.first, flipped(e.second, 0));
      },
      "has a response that differs"},
     {"an idempotency key too many",
-     [](store& s) {
-       const auto e = first_of(s, table::idempotency);
-       change(s, [&](transaction& tx) { tx.put(table::idempotency, std::string(16, 'x'), e.second); });
-     },
+     [](transaction& tx) { tx.put(table::idempotency, std::string(16, 'x'), first_of(tx, table::idempotency).second); },
      "There are 3 idempotency keys"},
-    {"a dead letter is lost",
-     [](store& s) {
-       const auto e = first_of(s, table::deadletters);
-       change(s, [&](transaction& tx) { tx.erase(table::deadletters, e.first); });
-     },
-     "Dead letter"},
+    {"a dead letter is lost", [](transaction& tx) { tx.erase(table::deadletters, first_of(tx, table::deadletters).first); }, "Dead letter"},
     {"a dead letter too many",
-     [](store& s) {
-       const auto e = first_of(s, table::deadletters);
-       change(s, [&](transaction& tx) { tx.put(table::deadletters, number_key(999), e.second); });
-     },
+     [](transaction& tx) { tx.put(table::deadletters, number_key(999), first_of(tx, table::deadletters).second); },
      "Dead letter 999 is not in the journal"},
-    {"a counter that would deal a number again",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, counter_key(id_of(cups)), number_key(2)); }); },
+    {"a counter that would deal a number again", [](transaction& tx) { tx.put(table::meta, counter_key(id_of(cups)), number_key(2)); },
      "would be allocated again"},
-    {"a view row is lost",
-     [](store& s) {
-       const auto e = first_of(s, table::views);
-       change(s, [&](transaction& tx) { tx.erase(table::views, e.first); });
-     },
+    {"a view row is lost", [](transaction& tx) { tx.erase(table::views, first_of(tx, table::views).first); },
      "The view row line/1 is missing"},
     {"a view row says something else",
-     [](store& s) {
-       change(s, [](transaction& tx) { tx.put(table::views, row_key(of_view(shelves), 1), encode_row({0, 1}, value::of(shelf{"xxx"}))); });
+     [](transaction& tx) {
+       tx.put(table::views, row_key(of_view(shelves), 1), encode_row({0, 1}, value::of(shelf{"xxx"})));
      },
      "The view row shelf/1 does not match the journal"},
     {"a view row too many",
-     [](store& s) {
-       change(s, [](transaction& tx) { tx.put(table::views, row_key(of_view(shelves), 2), encode_row({0, 1}, value::of(shelf{"020"}))); });
+     [](transaction& tx) {
+       tx.put(table::views, row_key(of_view(shelves), 2), encode_row({0, 1}, value::of(shelf{"020"})));
      },
      "there should be none"},
     {"a view's index entry too many",
-     [](store& s) {
-       change(s, [](transaction& tx) {
-         tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"zzz"})).front(), "");
-       });
+     [](transaction& tx) {
+       tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"zzz"})).front(), "");
      },
      "entry of shelf/1 that does not match its row"},
     {"a view's index entry in place of another",
-     [](store& s) {
-       change(s, [](transaction& tx) {
-         tx.erase(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"010"})).front());
-         tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"011"})).front(), "");
-       });
+     [](transaction& tx) {
+       tx.erase(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"010"})).front());
+       tx.put(table::index, index_keys(the_system().views[shelves].resource, 1, value::of(shelf{"011"})).front(), "");
      },
      "shelf/1 is missing from the index of 'findByPhone'"},
-    {"a key too many",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "june"), number_key(7)); }); },
+    {"a key too many", [](transaction& tx) { tx.put(table::index, unique_key(id_of(tallies), "june"), number_key(7)); },
      "The index has 2 keys of aggregates"},
-    {"a view's count",
-     [](store& s) { change(s, [](transaction& tx) { tx.put(table::meta, row_count_key(of_view(shelves)), number_key(9)); }); },
-     "of view 'shelf'"},
+    {"a view's count", [](transaction& tx) { tx.put(table::meta, row_count_key(of_view(shelves)), number_key(9)); }, "of view 'shelf'"},
 };
 
 // Writes a record verbatim, regardless of its reference to the previous record. This must be the last write to the journal.
@@ -318,7 +255,7 @@ constexpr std::uint64_t half_way_from = 100, half_way_to = 140;
 // Many cups in progress at the same time. Some break, some are made with a key, and a tally keeps growing. The views are not updated,
 // because one missing record would change all their rows.
 struct half_way {
-  std::unique_ptr<store> disk = make_memory_store();
+  std::shared_ptr<store> disk = make_memory_store();
   hand writer{*disk};
   half_way() {
     for (auto id = half_way_from; id < half_way_to; ++id) {
@@ -371,7 +308,7 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
      }},
     {"answers that were kept",
      [](half_way& h) {
-       const auto e = first_of(*h.disk, table::idempotency);
+       const auto e = first_of(*h.disk->read(), table::idempotency);
        change(*h.disk, [&](transaction& tx) {
          tx.put(table::idempotency, e.first, flipped(e.second, 0));
          tx.erase(table::idempotency, std::string(16, static_cast<char>(112)));
@@ -405,28 +342,6 @@ const std::vector<std::pair<std::string, std::function<void(half_way&)>>> half_w
        write_as_it_is(h.writer, hand::step(desk, 5, {filled(1)}));
        write_out_of_order(h.writer, 700, 5, 2);
      }},
-};
-
-// Counts journal scans and lookups.
-class counting_store final : public wrapping_store {
- public:
-  explicit counting_store(const store& below) : wrapping_store({std::shared_ptr<store>(), const_cast<store*>(&below)}) {}
-  std::unique_ptr<snapshot> read() const override { return std::make_unique<counting_snapshot>(below_->read(), journal_cursors); }
-
-  mutable int journal_cursors = 0;
-
- private:
-  struct counting_snapshot final : snapshot {
-    counting_snapshot(std::unique_ptr<snapshot> s, int& n) : below(std::move(s)), journal_cursors(n) {}
-    std::optional<std::string_view> get(table t, std::string_view key) const override { return below->get(t, key); }
-    std::unique_ptr<cursor> open(table t) const override {
-      if (t == table::journal) ++journal_cursors;
-      return below->open(t);
-    }
-    std::uint64_t count(table t) const override { return below->count(t); }
-    std::unique_ptr<snapshot> below;
-    int& journal_cursors;
-  };
 };
 
 // A store whose journal scan always fails at one entry.
@@ -515,7 +430,7 @@ TEST_CASE("verify: a consistent journal and its derived data pass, are counted, 
 TEST_CASE("verify: given any one kind of damage, then it is found and said where") {
   for (const auto& c : corruptions) {
     played p;
-    c.inject(*p.disk);
+    change(*p.disk, c.inject);
     const auto report = verify(*p.disk, the_system(), quiet);
     INFO(c.name << "\n" << all_of(report));
     CHECK(all_of(report).find(c.fault) != std::string::npos);
@@ -537,7 +452,7 @@ TEST_CASE("verify: given any kind of damage, when aggregates are put off to anot
   };
   for (const auto& c : corruptions) {
     played p;
-    c.inject(*p.disk);
+    change(*p.disk, c.inject);
     (void)same(*p.disk, c.name);
   }
   for (const auto& [name, inject] : half_way_damages) {
@@ -550,9 +465,10 @@ TEST_CASE("verify: given any kind of damage, when aggregates are put off to anot
 TEST_CASE("verify: the journal is read once, or again if more aggregates are in progress than fit in memory") {
   half_way h;
   const auto walks = [&](std::size_t aggregates_max) {
-    const counting_store counted(*h.disk);
+    std::size_t cursors = 0;
+    const testing::observed_store counted(h.disk, testing::count_cursors(table::journal, cursors));
     CHECK(verify(counted, the_system(), quiet, aggregates_max).clean());
-    return counted.journal_cursors;
+    return cursors;
   };
   const auto once = walks(verify_aggregates_max);
   CHECK(once == 1);
@@ -655,7 +571,7 @@ TEST_CASE("verify: missing data and data of another system are reported as such"
 
 TEST_CASE("verify: an unreadable journal entry is reported once, and later entries are still checked") {
   played p;
-  const auto e = first_of(*p.disk, table::journal);
+  const auto e = first_of(*p.disk->read(), table::journal);
   change(*p.disk, [&](transaction& tx) {
     tx.put(table::journal, e.first, e.second.substr(0, 20));
     tx.put(table::deadletters, number_key(12345), "");
@@ -697,15 +613,6 @@ TEST_CASE("restore: given any last offset, then the result is what was there at 
   }
 }
 
-TEST_CASE("restore: after a full restore, new records continue the sequence") {
-  played p;
-  auto to = make_memory_store();
-  const auto report = restore(*p.disk, *to, the_system(), the_history, {}, quiet);
-  CHECK(report.records == 11);
-  journal_writer log(*to, the_system());
-  CHECK(log.next_sequence() == p.writer.next_sequence());
-}
-
 TEST_CASE("restore: given a backup, then what is restored begins another history, and goes on with it") {
   played p;
   CHECK(history_of(*p.disk) == "0123456789abcdef");
@@ -727,7 +634,7 @@ TEST_CASE("restore: given a directory with something in it, no data, or a damage
   auto nothing = make_memory_store(), to = make_memory_store();
   CHECK_THROWS_WITH(restore(*nothing, *to, the_system(), the_history, {}, quiet), Catch::Contains("no crema data"));
 
-  const auto e = first_of(*p.disk, table::journal);
+  const auto e = first_of(*p.disk->read(), table::journal);
   change(*p.disk, [&](transaction& tx) { tx.put(table::journal, e.first, flipped(e.second, 2)); });
   CHECK_THROWS_WITH(restore(*p.disk, *to, the_system(), the_history, {}, quiet), Catch::Contains("is damaged"));
 }

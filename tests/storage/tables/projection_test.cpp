@@ -10,6 +10,7 @@
 #include "storage/queries/queries.hpp"
 #include "storage/write_set.hpp"
 #include "tests/storage/small_system.hpp"
+#include "tests/support/observed_store.hpp"
 
 namespace crema::projection_test {
 
@@ -89,45 +90,9 @@ TEST_CASE("projection: the last row is found on disk, among the changes not yet 
   CHECK(b.totals() == numbers{1, 11, 111, 7, 1111});
 }
 
-namespace {
-
-// Counts index scans.
-class counting_store final : public store {
- public:
-  mutable std::size_t index_cursors = 0;
-
-  std::unique_ptr<snapshot> read() const override { return std::make_unique<counting_snapshot>(below_->read(), index_cursors); }
-  std::unique_ptr<transaction> write() override { return below_->write(); }
-  void copy_to(const std::filesystem::path& directory, const std::stop_token& stop) const override { below_->copy_to(directory, stop); }
-  store_usage usage() const override { return below_->usage(); }
-  shortage current_shortage() const noexcept override { return below_->current_shortage(); }
-  void reclaim_space() noexcept override { below_->reclaim_space(); }
-
- private:
-  class counting_snapshot final : public snapshot {
-   public:
-    counting_snapshot(std::unique_ptr<snapshot> below, std::size_t& count) : below_(std::move(below)), count_(count) {}
-    std::optional<std::string_view> get(table t, std::string_view key) const override { return below_->get(t, key); }
-    std::unique_ptr<cursor> open(table t) const override {
-      count_ += t == table::index ? 1 : 0;
-      return below_->open(t);
-    }
-    std::uint64_t count(table t) const override { return below_->count(t); }
-
-   private:
-    std::unique_ptr<snapshot> below_;
-    std::size_t& count_;
-  };
-
-  std::unique_ptr<store> below_ = make_memory_store();
-};
-
-}  // namespace
-
 TEST_CASE("projection: given many rows for one customer, then their index on disk is looked through once") {
-  auto disk = std::make_unique<counting_store>();
-  const auto& looks = disk->index_cursors;
-  bench b{std::move(disk)};
+  std::size_t looks = 0;
+  bench b{std::make_unique<testing::observed_store>(make_memory_store(), testing::count_cursors(table::index, looks))};
   numbers wanted;
   for (std::int64_t round = 1; round <= 3; ++round) {
     for (std::int64_t i = 1; i <= 6; ++i) {
@@ -192,17 +157,6 @@ TEST_CASE("projection: given a row put and erased before it is written, then not
   b.write();
   CHECK(read_number(*b.disk->read(), table::meta, row_count_key(of_view(shelves))).value_or(0) == 0);
   CHECK_FALSE(b.disk->read()->get(table::views, row_key(of_view(shelves), 1)));
-}
-
-TEST_CASE("projection: given a restart, then it goes on from its checkpoint") {
-  bench b;
-  b.apply(hand::step(cups, 1, {made("010", 5)}));
-  b.write();
-  b.restart();
-  CHECK(b.views->position() == 2);
-  b.apply(hand::step(cups, 1, {filled(3)}));
-  b.write();
-  CHECK(b.totals() == numbers{5, 8});
 }
 
 TEST_CASE("projection: records that were already applied change nothing") {

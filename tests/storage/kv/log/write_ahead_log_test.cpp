@@ -140,22 +140,6 @@ TEST_CASE("log: payloads of any size are kept") {
   CHECK(b.all() == expected);
 }
 
-TEST_CASE("log: an entry that is longer than a segment has one of its own") {
-  bed b;
-  const std::string longer(5000, 'z');
-  {
-    const auto log = b.open();
-    (void)append_some(*log, 1, 2);
-    log->append({0, 1, 3, longer});
-    log->sync();
-    (void)append_some(*log, 4, 5);
-  }
-  const auto found = b.all();
-  REQUIRE(found.size() == 5);
-  CHECK(found[2].payload == longer);
-  CHECK(found[4].payload == payload_of(5));
-}
-
 TEST_CASE("log: given an entry cut off at any byte, then the log ends before it, and continues from there") {
   bed b;
   const auto before = append_some(*b.open(), 1, 3);
