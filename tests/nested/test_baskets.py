@@ -10,6 +10,7 @@ import jsonschema
 import pytest
 from playwright.sync_api import expect
 
+from chromium import expect_transient
 from crema import BINARY, nothing_under_way, wait_until
 from erasure import files_with
 from sql import exported
@@ -211,8 +212,9 @@ def test_the_console_makes_shows_and_changes_nested_fields(start, visit, check_a
     page.locator("summary", has_text="Change").click()
     page.get_by_role("button", name="Add to seats").click()
     page.get_by_label("seats[0]", exact=True).fill("7")
-    page.get_by_role("button", name="Change").click()
-    wait_until(lambda: node.get("/baskets/1").json()["seats"] == [7], what="the change")
+    with expect_transient(page, ".notice", "Saved."):  # until then, the form keeps its own value of the field
+        page.get_by_role("button", name="Change").click()
+    assert node.get("/baskets/1").json()["seats"] == [7]
     assert node.patch("/baskets/1", json={"seats": [8, 9]}).ok
     expect(page.get_by_label("seats[1]", exact=True)).to_have_value("9")
     page.get_by_role("link", name="baskets", exact=True).last.click()

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import nothing_under_way, order_body, place, wait_until
+from crema import drink_of, nothing_under_way, order_body, place, wait_until
 from resources import create
 from wrk import wrk
 
@@ -52,7 +52,7 @@ def test_every_collection_of_every_system(make_node, visit, system):
 
 
 def test_a_row_is_changed_and_tells_what_happened(node, visit, phone, check_accessibility):
-    order_id = place(node, phone)
+    order_id = drink_of(node, place(node, phone))
     page = visit(node, f"console/data/drinks/{order_id}")
     made = page.get_by_role("button", name="Made")
     made.click()

@@ -4,7 +4,7 @@ import datetime
 
 import pytest
 from chromium import DESK, PHONE, TOUCH, WAIT_MS, expect_transient
-from crema import nothing_under_way, total
+from crema import nothing_under_way, total, wait_until
 from people import People, enter, sign_in
 from playwright.sync_api import Error, expect
 from resources import create
@@ -93,8 +93,8 @@ def test_who_presses_twice_asks_once(make_node, visit, shop, tap):
     assert total(node, collection) == 1
     if shop in (cafeteria, breakfast, rewards):  # the others show another page, or ask for other days
         button.click()
+        wait_until(lambda: total(node, collection) == 2, what="the second request")
         expect(button).to_be_enabled()
-        assert total(node, collection) == 2
 
 
 @pytest.mark.parametrize("shop", SHOPS)
