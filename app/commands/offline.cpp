@@ -103,6 +103,7 @@ system_declaration system_of_data(const system_catalog& systems, const std::stri
 
 const storage::store& with_latest_declaration(const std::vector<std::unique_ptr<storage::store>>& shards) {
   std::vector<const storage::store*> all;
+  all.reserve(shards.size());
   for (const auto& s : shards) all.push_back(s.get());
   return *all[storage::shard_with_latest_declaration(all)];
 }

@@ -170,11 +170,11 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   s.metrics.make_gauge("crema_backup_enabled", "1 if backup.url is set").set(s.recent_commits.empty() ? 0 : 1);
   if (s.recent_commits.empty()) return nullptr;
   std::vector<offsite::continuous_backup::source> shards;
-  auto* const alone = dynamic_cast<cluster::standalone_node*>(s.runs.get());
   auto* const member = dynamic_cast<cluster::member*>(s.runs.get());
   for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
-    shards.push_back({alone != nullptr ? alone->store(shard) : member->host(shard).state(), *s.recent_commits[shard], directory,
-                      [member, shard] { return member == nullptr || member->is_confirmed_leader(shard); }});
+    auto& store = member != nullptr ? member->host(shard).state() : dynamic_cast<cluster::standalone_node&>(*s.runs).store(shard);
+    shards.push_back(
+        {store, *s.recent_commits[shard], directory, [member, shard] { return member == nullptr || member->is_confirmed_leader(shard); }});
     ++shard;
   }
   // A node that has yet to bootstrap a shard must not take the new history for one to restore.
