@@ -390,13 +390,14 @@ TEST_CASE(
     "is as it was") {
   plain_node n;
   REQUIRE_FALSE(n.ask("account", {}, deposit{1, "a"}).refused);
-  REQUIRE_FALSE(n.ask("account", 1, transfer{1, "t", "l"}, key_of(2)).refused);
-  CHECK(n.ask("account", 1, transfer{1, "t", "l"}, key_of(2)).replayed);
+  const transfer only_the_ledger{1, "only the ledger", "l"};
+  REQUIRE_FALSE(n.ask("account", 1, only_the_ledger, key_of(2)).refused);
+  CHECK(n.ask("account", 1, only_the_ledger, key_of(2)).replayed);
   n.crash();
   n.run_until_idle();
-  CHECK(n.ask("account", 1, transfer{1, "t", "l"}, key_of(2)).replayed);
+  CHECK(n.ask("account", 1, only_the_ledger, key_of(2)).replayed);
   CHECK(n.row<ledger>("ledger", 1)->sum == 1);
-  check_accounts(n);
+  CHECK(n.ask("account", 1, only_the_ledger, key_of(2)).resource.version == 1);
   check_at_rest(n);
 }
 
