@@ -48,3 +48,9 @@ def go_to(page, title):
     """Navigates with the menu of the phone layout."""
     page.get_by_role("button", name="Pages").tap()
     page.get_by_role("navigation", name="Pages").get_by_role("link", name=title, exact=True).tap()
+
+
+def enter_management_token(page, token):
+    """Each part of the page asks for the token once its request is refused, so there may be several forms."""
+    page.get_by_label("Management token").first.fill(token)
+    page.keyboard.press("Enter")

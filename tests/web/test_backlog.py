@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from chromium import PHONE
+from chromium import PHONE, enter_management_token
 from cluster import an_order_in_each_shard, leader_of_three_shards
 from crema import dead_letters, drink_of, inject, place, total, wait_until
 from losses import lost_payments, open_items
@@ -16,8 +16,7 @@ SETTINGS = {"faults.enabled": "true", "http.managementToken": TOKEN, "runtime.po
 
 def open_as_manager(visit, node, path, **options):
     page = visit(node, path, **options)
-    page.get_by_label("Management token").fill(TOKEN)
-    page.get_by_role("button", name="Open").click()
+    enter_management_token(page, TOKEN)
     return page
 
 

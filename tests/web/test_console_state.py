@@ -4,7 +4,7 @@ import re
 
 import pytest
 from cluster import Cluster
-from chromium import PHONE
+from chromium import PHONE, enter_management_token
 from crema import inject, order_body, place
 from playwright.sync_api import expect
 
@@ -119,8 +119,7 @@ def test_books_in_korean(node, visit):
 def test_a_restart_is_told_when_it_happens(make_node, visit):
     node = make_node(DRILL)
     page = visit(node, "console?context=payment")
-    page.get_by_label("Management token").fill(DRILL["http.managementToken"])
-    page.get_by_role("button", name="Open").click()
+    enter_management_token(page, DRILL["http.managementToken"])
     supervisors = box(page, "Supervisors")
     expect(supervisors).to_contain_text("partitions without a failure: 16")
     inject(node, target="payment/partition-3", kind="crash", count=2)
