@@ -23,7 +23,8 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::string_view place_expected = "an offset is expected, optionally prefixed with its history id and a hyphen.";
+constexpr std::string_view place_expected =
+    "an offset is expected, optionally prefixed with its history id and a hyphen. A list of lagging shards must be as the stream gave it.";
 
 // Validates a subscriber's resume position: every event that it has seen must still exist.
 std::optional<problem> check_place(const system_facade& facade, const request& r, const place& from, std::uint64_t first_wanted) {

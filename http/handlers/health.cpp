@@ -176,8 +176,9 @@ action handle_time_series(const site& s, const call_ptr& c) {
   auto last = std::optional<std::uint64_t>(time_series::points_max);
   if (const auto* const text = c->target.parameter("last")) last = parse_id(*text);
   if (!last) return render(bad_parameter("last", "a positive number is expected."), c->r);
-  if (s.recent_metrics == nullptr) return not_found(c->r, "This node records no time series.");
   const auto* const named = c->target.parameter("node");
+  if (named != nullptr && named->empty()) return render(bad_parameter("node", "the name of a node is expected."), c->r);
+  if (s.recent_metrics == nullptr) return not_found(c->r, "This node records no time series.");
   const auto only = named == nullptr ? std::string() : *named;
   const auto own = [&s, only, n = *last] {
     return only.empty() || only == s.settings.node ? show_time_series(s.recent_metrics->last(n)) : json();
@@ -186,7 +187,7 @@ action handle_time_series(const site& s, const call_ptr& c) {
     if (!only.empty() && !reports.contains(only))
       return silent_nodes(s, reports).contains(only)
                  ? render(rejection::stopped("The node '" + only + "' does not answer, and only it has its time series."), r)
-                 : render(bad_parameter("node", "there is no node '" + only + "'."), r);
+                 : not_found(r, "There is no node '" + only + "'. /actuator/cluster lists the nodes.");
     time_series::shown all{s.recent_metrics->last(1).to_ms, {}};
     auto nodes = json::array();
     for (const auto& [node, report] : reports) {

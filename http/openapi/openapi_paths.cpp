@@ -658,7 +658,8 @@ void add_operations(json& document, std::span<const fixed_path> rows, const serv
     if (has(row.traits, path_trait::by_leader))
       paths[std::string(row.path)]["get"]["responses"]["200"]["headers"]["Crema-Missing-Shards"] = header_ref("Crema-Missing-Shards");
   }
-  for (const auto* path : {"/actuator/cluster", "/actuator/traces/{id}"}) paths[path]["get"]["responses"]["404"] = problem_ref(404);
+  for (const auto* path : {"/actuator/cluster", "/actuator/history", "/actuator/traces/{id}"})
+    paths[path]["get"]["responses"]["404"] = problem_ref(404);
   paths["/actuator/health"]["get"] = health_probe("The health of this process, with components", "health");
   paths["/actuator/health/liveness"]["get"] = health_probe("Whether the node has to be restarted", "status");
   paths["/actuator/health/readiness"]["get"] = health_probe("Whether the node accepts requests", "status");

@@ -136,6 +136,7 @@ def test_the_last_hour_of_figures(node):
     assert shown["series"]["requests"][0] is None  # since when, nobody knows
     assert [len(values) for values in figures("?last=1")["series"].values()] == [1] * len(shown["series"])
     assert node.get("/actuator/history?last=0").status_code == 400
+    assert node.get("/actuator/history?node=nobody").status_code == 404
 
 
 def test_the_documented_limits_are_constants_with_those_values():

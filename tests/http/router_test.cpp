@@ -764,6 +764,7 @@ TEST_CASE("router: operations and their token") {
   }
   CHECK(s.run(method::get, "/actuator/history").status == 404);  // this fixture has no time series
   CHECK(s.run(method::get, "/actuator/history?last=x").status == 400);
+  CHECK(s.run(method::get, "/actuator/history?node=").status == 400);
   CHECK(s.run(method::post, "/actuator/settings").status == 405);
   CHECK(s.run(method::post, "/actuator/contexts/cup/stop").status == 200);
   CHECK(s.run(method::post, "/actuator/contexts/nope/stop").status == 404);

@@ -31,6 +31,11 @@ def before_call(context, case, kwargs):
     if case.query and not _is_negative(case):
         case.query.pop("cursor", None)
         case.query.update({name: round(value % 1e9, 6) for name, value in case.query.items() if isinstance(value, float)})
+    # Only the node lists the lagging shards in the position of a stream.
+    if case.path.endswith("/events") and not _is_negative(case):
+        for values, name in ((case.query, "from"), (case.headers, "Last-Event-ID")):
+            if values and name in values:
+                values[name] = values[name].partition(",")[0]
     # A followed stream never ends.
     if case.path.endswith("/events") and str((case.query or {}).get("follow")).lower() == "true":
         case.query["follow"] = "false"

@@ -31,7 +31,8 @@ def own(make_sample, sample):
 def schemathesis(node, document, tmp_path, *arguments):
     config = tmp_path / "schemathesis.toml"
     # Only the node makes receipts, and the subject of an erasure must be a valid value of a personal field. A session needs a token or a link.
-    rules = [*SYSTEMS_AND_CAFE[node.system].rules, "postEventsAcknowledgements", "postActuatorErasures", "postSession"]
+    # A write-off has either `id` or `all`.
+    rules = [*SYSTEMS_AND_CAFE[node.system].rules, "postEventsAcknowledgements", "postActuatorErasures", "postSession", "postActuatorLossesWriteOff"]
     config.write_text(CONFIGURATION + "".join(RULE.format(operation) for operation in rules))
     run_tool(
         TOOLS / "python" / "bin" / "schemathesis", "--config-file", config, "run", document, "--url", node.base, "--checks", "all", "--seed", "1",
