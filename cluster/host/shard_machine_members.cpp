@@ -242,10 +242,11 @@ void shard_machine::update_routes() {
   update_availability();
 }
 
-// A process that starts again is elected in a later term.
+// A process that starts again is elected in a later term. It may tell so before this node has connected to it.
 void shard_machine::update_availability() {
   const auto& metadata = replica_.leader_metadata();
-  status_.is_restarting = leaders_stop_ && now_ < leaders_stop_->awaited_until && metadata && metadata->term <= leaders_stop_->term;
+  if (leaders_stop_ && metadata && metadata->term > leaders_stop_->term && !is_down()) leaders_stop_.reset();
+  status_.is_restarting = leaders_stop_ && metadata && now_ < leaders_stop_->awaited_until;
   status_.is_down = !status_.is_restarting && is_down();
   ++status_.revision;
 }

@@ -2,6 +2,7 @@
 #include "cluster/host/shard_host.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
@@ -214,9 +215,10 @@ class three_nodes {
 /// Hooks for a host's calls to its transport. Called on the host's threads.
 struct link_calls {
   std::function<void(std::uint32_t channel, const std::string& message)> send = [](std::uint32_t, const std::string&) {};
+  std::function<bool()> reaches_n2 = [] { return false; };
 };
 
-/// The transport of n1, which reaches no other node.
+/// The transport of n1, which delivers nothing.
 class scripted_transport final : public peer_transport {
  public:
   explicit scripted_transport(link_calls calls) : calls_(std::move(calls)) {}
@@ -232,7 +234,11 @@ class scripted_transport final : public peer_transport {
   }
   void send_file(const std::string&, const std::filesystem::path&, const std::string&, std::function<void(const std::string&)>) override {}
   void reload_certificates() override {}
-  std::vector<peer_status> state() const override { return {{.node = "here", .address = "here", .reported_name = "n1"}}; }
+  std::vector<peer_status> state() const override {
+    std::vector<peer_status> all{{.node = "here", .address = "here", .reported_name = "n1"}};
+    if (calls_.reaches_n2()) all.push_back({.node = "n2", .address = "there", .up = true, .reported_name = "n2"});
+    return all;
+  }
   refusals refused() const override { return {}; }
 
  private:
@@ -644,6 +650,48 @@ TEST_CASE("a leader that is asked for a read index while it applies an entry tel
     return told.has_value();
   }));
   CHECK(*told > applied_before);
+}
+
+TEST_CASE("a restart is awaited until the new leader can be reached, and a later crash is not") {
+  const tests::temporary_directory directory;
+  std::atomic<bool> is_connected = true;
+  transport_events events;
+  hosted_node gateway("n1", "here", {"here", "there"}, 1000, directory.path / "n1", {}, 10, 1, [&](host_dependencies p) {
+    p.connect = [&](transport_events told) {
+      events = std::move(told);
+      return std::make_unique<scripted_transport>(link_calls{.reaches_n2 = [&] { return is_connected.load(); }});
+    };
+    p.placement.microservice = "sale";
+    p.restart_time_limit = std::chrono::hours(1);
+    return p;
+  });
+  auto& host = gateway.host;
+  shard_metadata leader{.cluster = 1, .term = 1, .leader = 2, .who = {{2}}, .nodes = {{"n2", {2, "there", "sale"}}}, .replicas = 1};
+  const auto hear_of_leader = [&] {  // returns once that has had its effect
+    ++leader.applied;
+    events.message("n2", metadata_channel, encode(leader));
+    REQUIRE(eventually([&] { return host.applied() == leader.applied; }));
+  };
+  const auto disconnect = [&] {
+    is_connected = false;
+    events.unreachable("n2");
+  };
+  hear_of_leader();
+  events.message("n2", stop_channel, encode(stop_notice{leader.term}));
+  disconnect();
+  REQUIRE(eventually([&] { return host.is_restarting(); }));
+
+  ++leader.term;
+  hear_of_leader();  // n2 has connected to n1, but not n1 to n2
+  CHECK(host.is_restarting());
+
+  is_connected = true;
+  hear_of_leader();
+  CHECK_FALSE(host.is_restarting());
+  CHECK_FALSE(host.is_down());
+
+  disconnect();
+  CHECK(eventually([&] { return host.is_down(); }));
 }
 
 }  // namespace crema::cluster::shard_host_test
