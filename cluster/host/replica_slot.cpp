@@ -8,6 +8,7 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
+#include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
 
