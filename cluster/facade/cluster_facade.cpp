@@ -47,9 +47,12 @@ std::uint64_t cluster_facade::next_offset() const try {
 std::string_view cluster_facade::history() const noexcept {
   const lock_guard lock(history_mutex_);
   const auto revision = parts_.host.history_revision();
-  if (std::exchange(history_revision_, revision) == revision && !history_.empty()) return history_;
-  // A shard never returns to a history. A node that has just lost its replica may still know an earlier one, or none.
-  if (const auto [found, is_new] = histories_.insert(parts_.host.history()); is_new && !found->empty()) history_ = *found;
+  if (history_revision_ == revision && !history_.empty()) return history_;
+  try {
+    // A shard never returns to a history. A node that has just lost its replica may still know an earlier one, or none.
+    if (const auto [found, is_new] = histories_.insert(parts_.host.history()); is_new && !found->empty()) history_ = *found;
+    history_revision_ = revision;
+  } catch (const storage::storage_error&) {}  // the replica reports a store that has failed
   return history_;
 }
 

@@ -54,7 +54,7 @@ class facade_host {
   virtual std::unique_ptr<subscription> subscribe(std::function<void()> wake) = 0;
   /// Events were read on a node without a replica. For a while, it learns of new ones as promptly as if it had a subscriber.
   virtual void note_poll() noexcept = 0;
-  /// The id of the data's history; empty: the first leader has not made it yet.
+  /// The id of the data's history; empty: the first leader has not made it yet. Throws storage_error.
   virtual std::string history() const = 0;
   /// Changes whenever history() may have changed. It costs less than that.
   virtual std::uint64_t history_revision() const noexcept = 0;

@@ -1,0 +1,55 @@
+#include "cluster/facade/cluster_facade.hpp"
+
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "storage/kv/memory/memory_store.hpp"
+#include "tests/support/hand_clock.hpp"
+
+namespace crema::cluster::cluster_facade_test {
+
+namespace {
+
+struct fake_host final : facade_host {
+  std::vector<std::string> reachable() const override { return {}; }
+  bool takes_requests() const override { return true; }
+  bool knows_leader() const override { return true; }
+  bool is_down() const noexcept override { return false; }
+  void await_linearizable(std::function<void(std::optional<rejection>)>) override {}
+  std::int64_t lag_ms() noexcept override { return 0; }
+  std::unique_ptr<subscription> subscribe(std::function<void()>) override { return nullptr; }
+  void note_poll() noexcept override {}
+  std::string history() const override { return stored ? *stored : throw storage::storage_error(storage::storage_errc::io, "unreadable"); }
+  std::uint64_t history_revision() const noexcept override { return revision; }
+  std::uint64_t reported_next_sequence() const noexcept override { return 0; }
+  nlohmann::json status() const override { return {}; }
+  std::vector<condition> conditions(const system_declaration&) const override { return {}; }
+  void change_node(const std::string&, node_change, std::function<void(std::optional<rejection>)>) override {}
+
+  std::optional<std::string> stored;  // nullopt: the store has failed
+  std::uint64_t revision = 0;
+};
+
+}  // namespace
+
+TEST_CASE("a node whose store cannot be read tells the history that it knew, and reads it again later") {
+  const system_declaration system{};
+  const auto store = storage::make_memory_store();
+  const actors::stored_queries queries(system, *store, {});
+  const hand_clock time;
+  fake_host host;
+  const cluster_facade facade({.system = system, .queries = queries, .time = time, .host = host, .faults = {time}});
+  CHECK(facade.history().empty());
+
+  host.stored = "first";
+  CHECK(facade.history() == "first");
+
+  host.stored.reset();
+  ++host.revision;
+  CHECK(facade.history() == "first");
+
+  host.stored = "second";
+  CHECK(facade.history() == "second");
+}
+
+}  // namespace crema::cluster::cluster_facade_test
