@@ -32,10 +32,10 @@ http_request get(const std::string& path, form query, const std::string& after =
   return {"GET", query.empty() ? path : path + "?" + form_encoded(query), {{"Stripe-Version", api_version}}};
 }
 
-http_request post(std::string path, const form& fields, const call_context& x) {
+http_request post(std::string path, const form& fields, std::string_view key) {
   return {"POST",
           std::move(path),
-          {{"Stripe-Version", api_version}, {"Idempotency-Key", std::string(x.key)}, {"Content-Type", "application/x-www-form-urlencoded"}},
+          {{"Stripe-Version", api_version}, {"Idempotency-Key", std::string(key)}, {"Content-Type", "application/x-www-form-urlencoded"}},
           form_encoded(fields)};
 }
 
@@ -162,7 +162,7 @@ http_request make_create(const session_request& c, const call_context& x) {
                {"success_url", back},
                {"cancel_url", back},
                {"expires_at", std::to_string(seconds_of(std::max(c.expires_at, x.recorded_at)) + session_margin_s)}},
-              x);
+              x.key);
 }
 
 call_verdict read_create(const create_session& c, const http_response& r, const call_context& x) {
@@ -182,7 +182,7 @@ checked_session read_checked(const json& session) {
 }
 
 std::string session_path(const subject& c) { return "/v1/checkout/sessions/" + percent_encoded(c.session_id); }
-http_request make_expire(const subject& c, const call_context& x) { return post(session_path(c) + "/expire", {}, x); }
+http_request make_expire(const subject& c, const call_context& x) { return post(session_path(c) + "/expire", {}, x.key); }
 http_request make_fetch(const subject& c, const call_context&) { return get(session_path(c), {{"expand[]", "payment_intent"}}); }
 
 template <class Call>
@@ -210,13 +210,13 @@ void declare_refunds(service_builder& service) {
   const auto make_list = [](const subject& c, const call_context&) { return refunds_of(c); };
   declare_call<create_refund>(
       service,
-      [](const create_refund& c, const call_context& x) {
+      [](const create_refund& c, const call_context&) {
         return post("/v1/refunds",
                     {{"payment_intent", c.payment_id},
                      {"amount", std::to_string(to_stripe_units({c.refund.amount, c.price.currency}))},
                      {"metadata[crema_reference]", c.reference},
                      {"metadata[crema_refund]", c.refund.key}},
-                    x);
+                    c.refund.key);
       },
       [](const create_refund& c, const http_response& r, const call_context& x) {
         if (auto verdict = unsettled(r)) return unsettled_refund(c, *verdict, x);

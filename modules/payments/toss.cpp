@@ -36,10 +36,10 @@ constexpr std::array<std::string_view, 3> merchant_errors{"INVALID_UNREGISTERED_
                                                           "NOT_FOUND_TERMINAL_ID"};
 constexpr std::int64_t approves_within_ms = 15L * 60'000;  // ten minutes, and a margin
 
-http_request post(std::string path, const json& body, const call_context& x) {
+http_request post(std::string path, const json& body, std::string_view key) {
   return {"POST",
           std::move(path),
-          {{"Idempotency-Key", std::string(x.key)}, {"Content-Type", "application/json"}},
+          {{"Idempotency-Key", std::string(key)}, {"Content-Type", "application/json"}},
           body.dump(-1, ' ', false, json::error_handler_t::replace)};
 }
 
@@ -144,7 +144,7 @@ http_request make_create(const session_request& c, const call_context& x) {
                {"orderName", title_of(c)},
                {"successUrl", back},
                {"failUrl", back + "&attempt=" + std::to_string(c.attempt)}},
-              x);
+              x.key);
 }
 
 call_verdict read_create(const create_session& c, const http_response& r, const call_context& x) {
@@ -181,7 +181,7 @@ call_verdict read_close(const close_session& c, const http_response& r, const ca
 }
 
 http_request make_confirm(const confirm_session& c, const call_context& x) {
-  return post("/v1/payments/confirm", {{"paymentKey", c.session_id}, {"orderId", c.reference}, {"amount", c.price.amount}}, x);
+  return post("/v1/payments/confirm", {{"paymentKey", c.session_id}, {"orderId", c.reference}, {"amount", c.price.amount}}, x.key);
 }
 
 call_verdict find_confirmed(const confirm_session& c, const http_response& r, const call_context& x) {
@@ -219,11 +219,11 @@ void declare_refunds(service_builder& service) {
   };
   declare_call<create_refund>(
       service,
-      [](const create_refund& c, const call_context& x) {
+      [](const create_refund& c, const call_context&) {
         json body{{"cancelReason", std::string(refund_prefix) + c.refund.key}};
         if (c.refund.amount != c.price.amount)  // some payments can only be canceled whole
           body.update({{"cancelAmount", c.refund.amount}, {"taxFreeAmount", c.refund.tax_free}});
-        return post(paid_path(c) + "/cancel", body, x);
+        return post(paid_path(c) + "/cancel", body, c.refund.key);
       },
       [find_refund](const create_refund& c, const http_response& r, const call_context& x) {
         if (auto verdict = unsettled(r)) return unsettled_refund(c, *verdict, x);

@@ -373,6 +373,10 @@ TEST_CASE("payments: a refund waits for a refused key only if it may have been m
   CHECK(x.read(401, json::object()).is == verdict::failed);
 }
 
+TEST_CASE("payments: a refund that a restore sends again, in a new call, has the same idempotency key") {
+  CHECK(exchange<create_refund>(GENERATE("stripe", "toss")).request().header("Idempotency-Key") == refund_token);
+}
+
 TEST_CASE("toss: the settlements of a day that is over are one payout") {
   const json sale{{"paidOutDate", "2021-02-24"}, {"amount", 4500}, {"fee", 150}, {"payOutAmount", 4350}};
   const std::vector<json> all{sale, changed(sale, {{"amount", -1500}, {"fee", -50}, {"payOutAmount", -1450}})};
