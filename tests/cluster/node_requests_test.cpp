@@ -163,7 +163,8 @@ TEST_CASE("node requests: given a lost message, then the request is sent again, 
   three_nodes all;
   const auto [method, messages] = GENERATE(std::pair<std::string, int>("POST", 4), std::pair<std::string, int>("GET", 2));
   const auto t = all.ask_leader("n1", method);
-  for (auto before = GENERATE_COPY(range(0, +messages)); before > 0; --before) all.deliver_one();
+  const int count = messages;  // Clang 14 cannot capture a structured binding
+  for (auto before = GENERATE_COPY(range(0, count)); before > 0; --before) all.deliver_one();
   REQUIRE(all.under_way.size() == 1);
   all.under_way.clear();
   all.pass(500);
