@@ -242,7 +242,7 @@ void shard_machine::update_routes() {
   update_availability();
 }
 
-// A process that starts again is elected in a later term. It may tell so before this node has connected to it.
+// A process that starts again is elected in a later term. Its metadata may arrive before this node has reconnected to it.
 void shard_machine::update_availability() {
   const auto& metadata = replica_.leader_metadata();
   if (leaders_stop_ && metadata && metadata->term > leaders_stop_->term && !is_down()) leaders_stop_.reset();

@@ -41,7 +41,7 @@ struct fetch_session : call<"fetch_payment_session", subject> {};
 struct confirm_session : call<"confirm_payment_session", subject> {};
 /// Ends the session if it is still open, and reports its outcome.
 struct close_session : call<"close_payment_session", subject, is_confirmed> {};
-/// Its idempotency key is the refund's: after a restore, a second call may be recorded for one refund.
+/// Uses the refund's key as its idempotency key, because a restore can cause a second call for the same refund.
 struct create_refund : call<"create_refund", subject, refund> {};
 struct fetch_refunds : call<"fetch_refunds", subject> {};
 struct fetch_disputes : call<"fetch_disputes", subject> {};
