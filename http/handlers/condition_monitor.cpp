@@ -140,17 +140,30 @@ std::vector<condition> condition_monitor::from_metrics() const {
   return all;
 }
 
-// The new series exist before the old ones end, so a scrape never misses one that lasts.
-void condition_monitor::publish(const std::vector<condition>& all) {
+std::function<void(std::vector<condition>)> condition_monitor::receiver_of_others() const {
+  return [others = others_](std::vector<condition> conditions) {
+    const lock_guard lock(others->mutex);
+    others->conditions = std::move(conditions);
+  };
+}
+
+// Exports this node's share of the system's list. The new series exist before the old ones end, so a scrape never misses one that lasts.
+void condition_monitor::publish(std::vector<condition> known) {
+  {
+    const lock_guard lock(others_->mutex);
+    std::ranges::copy(others_->conditions, std::back_inserter(known));
+  }
   std::vector<std::shared_ptr<const telemetry::gauge>> current;
-  for (const auto& c : all) {
+  for (const auto& c : without_symptoms(merge_conditions(std::move(known)))) {
+    const auto since = since_.find({c.type, c.subject});
+    if (since == since_.end()) continue;
     current.push_back(metrics_->make_scoped_gauge("crema_condition_since_timestamp_seconds",
                                                   "Since when a condition has lasted; it has a series only while it does",
                                                   {{"type", std::string(c.kind().name)},
                                                    {"subject", c.subject},
                                                    {"severity", std::string(name_of(c.severity))},
                                                    {"summary", c.summary()}}));
-    current.back()->set(static_cast<double>(c.since->ms) / 1000);
+    current.back()->set(static_cast<double>(since->second.ms) / 1000);
   }
   series_ = std::move(current);
 }
@@ -169,7 +182,7 @@ std::vector<condition> condition_monitor::complete(std::vector<condition> found,
     const condition_key key{c.type, c.subject};
     c.since = since_[key] = before.contains(key) ? before.at(key) : c.since.value_or(now);
   }
-  if (metrics_ != nullptr) publish(without_symptoms(all));
+  if (metrics_ != nullptr) publish(all);
   return all;
 }
 

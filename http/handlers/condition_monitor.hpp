@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -28,20 +29,28 @@ class condition_monitor {
   void sample(const std::vector<telemetry::reading>& readings);
   /// Adds the conditions that follow from the metrics, the node's name, and the times. Returns them merged, with their symptoms.
   std::vector<condition> complete(std::vector<condition> found, timestamp now);
+  /// Returns a function that takes the conditions of all other nodes. Until its next call, the metric omits the symptoms of their
+  /// conditions, and has the severities of the whole system. The function may outlive the monitor.
+  std::function<void(std::vector<condition>)> receiver_of_others() const;
 
  private:
   using totals = std::map<std::pair<std::string, std::string>, double>;  // by metric and subject
+  struct reported_by_others {
+    crema::mutex mutex;
+    std::vector<condition> conditions GUARDED_BY(mutex);
+  };
 
   void add_to(totals& all, const telemetry::reading& r) const;
   double increase(const totals::key_type& series, std::size_t steps) const REQUIRES(mutex_);
   bool is_growing(const totals::key_type& series) const REQUIRES(mutex_);
   std::vector<condition> from_metrics() const REQUIRES(mutex_);
   void add_requests_failing(std::vector<condition>& to) const REQUIRES(mutex_);
-  void publish(const std::vector<condition>& all) REQUIRES(mutex_);
+  void publish(std::vector<condition> known) REQUIRES(mutex_);
 
   const system_declaration& system_;
   const std::string prefix_, node_;
   telemetry::metrics* const metrics_;
+  const std::shared_ptr<reported_by_others> others_ = std::make_shared<reported_by_others>();
 
   mutex mutex_;
   std::deque<totals> samples_ GUARDED_BY(mutex_);  // the newest last

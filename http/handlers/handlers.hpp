@@ -84,6 +84,8 @@ action handle_time_series(const site& s, const call_ptr& c);
 std::string health_status(const site& s, const request& r);
 /// Brings the metric of conditions up to date.
 void publish_conditions(const site& s, timestamp now, std::int64_t ticks_ms);
+/// The same. If this node has a condition, it also asks the others for theirs, since one of them may be its cause.
+void exchange_conditions(const site& s, timestamp now, std::int64_t ticks_ms);
 
 // backlogs.cpp
 /// Adds the parameter's condition to `f`. Returns what is wrong with it, or nothing.

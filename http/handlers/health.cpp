@@ -54,6 +54,20 @@ health_report health_of_process(const site& s, timestamp now, std::int64_t ticks
   return report;
 }
 
+std::map<std::string, json> reports_by_node(const std::vector<node_response>& answers) {
+  std::map<std::string, json> reports;
+  for (const auto& a : answers)
+    if (const auto document = json_or_discarded(a.body); a.status == 200 && document.contains("node") && document.contains("report"))
+      reports.emplace(document.at("node"), document.at("report"));
+  return reports;
+}
+
+std::vector<condition> read_conditions(const std::map<std::string, json>& reports) {
+  std::vector<condition> all;
+  for (const auto& [node, report] : reports) std::ranges::transform(report, std::back_inserter(all), read_condition);
+  return all;
+}
+
 // The documents that the nodes answer to this request, by name. `own` makes this node's, off the I/O threads. `combine` gets them all.
 action gather_from_nodes(const site& s, const request& r, std::function<json()> own,
                          std::function<response(const std::map<std::string, json>&, const request&)> combine) {
@@ -61,10 +75,8 @@ action gather_from_nodes(const site& s, const request& r, std::function<json()> 
   const auto start = [&s, asked = node_request{"GET", r.target, {}, {}}, own = std::move(own),
                       combine = std::move(combine)](const std::function<void(make_response)>& done) {
     const auto take = [done, combine, here = std::pair(s.settings.node, own())](const std::vector<node_response>& answers) {
-      std::map<std::string, json> reports{here};
-      for (const auto& a : answers)
-        if (const auto document = json_or_discarded(a.body); a.status == 200 && document.contains("node") && document.contains("report"))
-          reports.emplace(document.at("node"), document.at("report"));
+      auto reports = reports_by_node(answers);
+      reports.insert_or_assign(here.first, here.second);
       done([combine, reports](const request& now) { return combine(reports, now); });
     };
     s.facade.others() == nullptr ? take({}) : s.facade.others()->ask_all(asked, take);
@@ -84,8 +96,7 @@ std::map<std::string, std::string> silent_nodes(const site& s, const std::map<st
 // Whether a node is down is decided by its answer. Others' reports only tell since when.
 std::vector<condition> conditions_of_system(const std::map<std::string, json>& reports, const std::map<std::string, std::string>& silent,
                                             timestamp now) {
-  std::vector<condition> all;
-  for (const auto& [node, report] : reports) std::ranges::transform(report, std::back_inserter(all), read_condition);
+  auto all = read_conditions(reports);
   std::erase_if(all, [&](const condition& c) { return c.type == condition_type::node_down && !silent.contains(c.subject); });
   for (const auto& [node, microservice] : silent) {
     auto& down = all.emplace_back(condition{.type = condition_type::node_down, .subject = node, .since = now});
@@ -147,6 +158,16 @@ time_series::shown read_time_series(const json& shown, std::int64_t to_ms) {
 }  // namespace
 
 void publish_conditions(const site& s, timestamp now, std::int64_t ticks_ms) { health_of_process(s, now, ticks_ms); }
+
+void exchange_conditions(const site& s, timestamp now, std::int64_t ticks_ms) {
+  const auto receive = s.conditions.receiver_of_others();
+  if (health_of_process(s, now, ticks_ms).conditions.empty() || s.facade.others() == nullptr) return receive({});
+  s.facade.others()->ask_all({"GET", s.prefix + "/actuator/conditions", {}, {}}, [receive](const std::vector<node_response>& answers) {
+    try {
+      receive(read_conditions(reports_by_node(answers)));
+    } catch (const json::exception&) { receive({}); }  // a report that cannot be read hides nothing
+  });
+}
 
 std::string health_status(const site& s, const request& r) { return overall_status(health_of_process(s, r.now, r.ticks_ms).components()); }
 

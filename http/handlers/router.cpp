@@ -326,7 +326,7 @@ void router::handle_other_nodes(const std::function<void(std::function<void()> w
 void router::sample_conditions(const std::vector<telemetry::reading>& readings) const {
   for (const auto& m : all_) {
     m.conditions.sample(readings);
-    publish_conditions(m, wall_clock(), steady_ms());
+    exchange_conditions(m, wall_clock(), steady_ms());
   }
 }
 

@@ -125,4 +125,23 @@ TEST_CASE("condition monitor: a condition has a series while it lasts, with the 
   CHECK_THAT(w.metrics.text(), !Catch::Contains("drink"));
 }
 
+TEST_CASE("condition monitor: a symptom has no series while another node reports its cause") {
+  watched w;
+  const auto receive = w.monitor.receiver_of_others();
+  w.answer("503", 100);
+  receive({{condition_type::circuit_open, "payment"}});
+  w.step();
+  CHECK_THAT(w.metrics.text(), !Catch::Contains("RequestsFailing") && !Catch::Contains("CircuitOpen"));
+  receive({});
+  w.step();
+  CHECK_THAT(w.metrics.text(), Catch::Contains("RequestsFailing"));
+}
+
+TEST_CASE("condition monitor: the series of a cause has the severity of its symptom at another node") {
+  watched w;
+  w.monitor.receiver_of_others()({{.type = condition_type::book_broken, .subject = "cups", .causes = {{condition_type::context_stopped}}}});
+  w.step({{condition_type::context_stopped, "cup"}});
+  CHECK_THAT(w.metrics.text(), Catch::Contains(R"({severity="critical",subject="cup",)") && !Catch::Contains("BookBroken"));
+}
+
 }  // namespace crema::http::condition_monitor_test

@@ -124,6 +124,9 @@ def test_alerts_follow_what_happens_to_clusters(observed):
     observed.plain.nodes["p2"].kill9()
 
     strike(3, "order->payment", "--kind", "drop")
+    # Only n4 has the circuit. n1, which forwards to it, sees only that requests fail.
+    has_symptom = lambda: not order(phones[3]).ok and "requests" in n1.get("/actuator/health").json()["components"]
+    wait_until(lambda: has_symptom() and "RequestsFailing" not in n1.get("/actuator/prometheus").text, 60, "a symptom without a series")
     observed.await_alerts(job, ["The circuit of payment is open"], lambda: order(phones[3]))
 
     # n4 keeps running, but receives nothing. The next leader's circuit is closed.
