@@ -12,9 +12,12 @@ from terminal import typed_in
 
 TYPED = typed_in((REPOSITORY / "README.md").read_text(encoding="utf-8"))
 SAGAS = (REPOSITORY / "docs/sagas.md").read_text(encoding="utf-8")
+# With a slow drink, a missing wait fails in every run. The page does not show the marks of that fault.
+SLOW_SAGAS = [("build/release/crema fault add drink --kind slow --delay 300", "Fault 1 is active…"),
+              *((f"{command} | grep -v 'injected fault'" if command.startswith("crema trace") else command, shown) for command, shown in typed_in(SAGAS))]
 
 
-@pytest.mark.parametrize("typed", [TYPED, typed_in(SAGAS)], ids=["readme", "sagas"])
+@pytest.mark.parametrize("typed", [TYPED, SLOW_SAGAS], ids=["readme", "sagas"])
 def test_what_is_typed_prints_what_is_shown(tmp_path, typed):
     assert len(typed) > 10
     with contextlib.closing(Checkout(tmp_path)) as checkout:
