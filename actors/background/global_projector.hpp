@@ -13,8 +13,8 @@
 #include "actors/runtime/record_clock.hpp"
 #include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
-#include "actors/runtime/synchronized.hpp"
 #include "actors/runtime/unreadable_input.hpp"
+#include "core/base/process/synchronized.hpp"
 #include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {

@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 
-#include "actors/runtime/synchronized.hpp"
+#include "core/base/process/synchronized.hpp"
 #include "storage/states/state_check.hpp"
 
 namespace crema::actors {

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/synchronized.hpp"
 #include "actors/settings.hpp"
+#include "core/base/process/synchronized.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/layout/used_numbers.hpp"
 

@@ -6,7 +6,7 @@
 
 #include "actors/runtime/handle_slot.hpp"
 #include "actors/runtime/suspension.hpp"
-#include "actors/runtime/synchronized.hpp"
+#include "core/base/process/synchronized.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {

@@ -141,18 +141,12 @@ std::vector<condition> condition_monitor::from_metrics() const {
 }
 
 std::function<void(std::vector<condition>)> condition_monitor::receiver_of_others() const {
-  return [others = others_](std::vector<condition> conditions) {
-    const lock_guard lock(others->mutex);
-    others->conditions = std::move(conditions);
-  };
+  return [others = others_](std::vector<condition> conditions) { others->set(std::move(conditions)); };
 }
 
 // Exports this node's share of the system's list. The new series exist before the old ones end, so a scrape never misses one that lasts.
 void condition_monitor::publish(std::vector<condition> known) {
-  {
-    const lock_guard lock(others_->mutex);
-    std::ranges::copy(others_->conditions, std::back_inserter(known));
-  }
+  std::ranges::move(others_->get(), std::back_inserter(known));
   std::vector<std::shared_ptr<const telemetry::gauge>> current;
   for (const auto& c : without_symptoms(merge_conditions(std::move(known)))) {
     const auto since = since_.find({c.type, c.subject});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/process/mutex.hpp"
+#include "core/base/process/synchronized.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/queries/condition.hpp"
 
@@ -35,10 +36,7 @@ class condition_monitor {
 
  private:
   using totals = std::map<std::pair<std::string, std::string>, double>;  // by metric and subject
-  struct reported_by_others {
-    crema::mutex mutex;
-    std::vector<condition> conditions GUARDED_BY(mutex);
-  };
+  using shared_conditions = synchronized<std::vector<condition>>;
 
   void add_to(totals& all, const telemetry::reading& r) const;
   double increase(const totals::key_type& series, std::size_t steps) const REQUIRES(mutex_);
@@ -50,7 +48,7 @@ class condition_monitor {
   const system_declaration& system_;
   const std::string prefix_, node_;
   telemetry::metrics* const metrics_;
-  const std::shared_ptr<reported_by_others> others_ = std::make_shared<reported_by_others>();
+  const std::shared_ptr<shared_conditions> others_ = std::make_shared<shared_conditions>();
 
   mutex mutex_;
   std::deque<totals> samples_ GUARDED_BY(mutex_);  // the newest last

@@ -4,7 +4,7 @@
 
 #include "core/base/process/mutex.hpp"
 
-namespace crema::actors {
+namespace crema {
 
 /// A value that any thread may read or replace.
 template <class T>
@@ -24,4 +24,4 @@ class synchronized {
   T value_ GUARDED_BY(mutex_);
 };
 
-}  // namespace crema::actors
+}  // namespace crema
