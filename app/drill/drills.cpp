@@ -511,12 +511,20 @@ void block_context(deployment& node, workload& load, const std::string& context,
   out.check(is_delivered(node, context), "All messages are handled");
 }
 
+// A message is handled before it is durable, so a crash can lose it together with the request that caused it. Then there is no dead letter.
+// So the fault hits a message that has waited on disk.
 void crash_process(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
+  const auto path = "/actuator/contexts/" + context;
   out.add_row(context + " crashes", load.run(steady_customers, steady_pause_max, [&] {
-    keep_accepting(node, load, time / 2);
+    print_line("Stopping " + context + " until messages wait for it");
+    node.request("POST", path + "/stop", json::object());
+    run_phase(node, time / 2, [&] { return context_status(node, context).at("outbox") >= steady_customers; });
+    node.request("POST", path + "/stop", json::object());  // responds once everything before it is durable
     print_line("Injecting a fault: a rule of " + context + " crashes the process. The drill starts it again");
-    node.send("POST", "/actuator/faults", {{"target", context}, {"kind", "segfault"}, {"count", 1}});  // it may die before it responds
+    node.request("POST", "/actuator/faults", {{"target", context}, {"kind", "segfault"}, {"count", 1}});
+    node.send("POST", path + "/start", json::object());  // the node may die before it has stored this
     node.restart_after_crash(0);
+    node.request("POST", path + "/start", json::object());
     check_dead_letter(node, context, "crashed with SIGSEGV", out);
     out.check(keep_accepting(node, load, time / 2), "Requests are accepted again");
   }));

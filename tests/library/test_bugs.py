@@ -43,8 +43,9 @@ class Shop:
         self.cluster = Cluster(directory, "bugs") if size > 1 else None
         self.nodes = list(self.cluster.nodes.values()) if self.cluster else [Node(directory, system="bugs")]
         self.deaths = []
+        self.gate = directory / "gate"
         for node in self.nodes:
-            node.binary, node.prefix = program, ["prlimit", "--core=0"]
+            node.binary, node.prefix = program, ["env", f"BUGS_GATE={self.gate}", "prlimit", "--core=0"]
 
     def start(self, settings):
         for node in self.nodes:
@@ -74,19 +75,20 @@ class Shop:
         answer = self.running()[0].get(path)
         return answer.json() if answer.status_code == 200 else None
 
-    def send(self, place="", bug=""):
-        return self.leader().post("/orders", json={"place": place, "bug": bug})
+    def send(self, place="", bug="", **options):
+        return self.leader().post("/orders", json={"place": place, "bug": bug}, **options)
 
-    def order(self, place="", bug=""):
+    def order(self, place="", bug="", **options):
         """Places an order that must be accepted at once. Returns its number."""
-        answer = self.send(place, bug)
+        answer = self.send(place, bug, **options)
         assert answer.status_code == 201, answer.text
         return id_of(answer.headers["Location"])
 
-    def order_fatally(self, place, bug):
-        with contextlib.suppress(requests.ConnectionError):  # the node may die before it responds
-            self.send(place, bug)
-        self.wait(lambda: self.deaths, "a death")
+    def order_before_bug(self, place, bug, **options):
+        """The bug waits for the response. A message is handled before it is durable, so an earlier crash could lose the whole order."""
+        self.gate.touch()
+        self.order(place, bug, **options)
+        self.gate.unlink()
 
     def wait_for_receipt(self, number):
         self.wait(lambda: self.read(f"/receipts/{number}"), f"receipt {number}")
@@ -215,7 +217,7 @@ def test_a_call_keeps_its_slot_until_its_rule_returns(shop, hold):
                                                ("policy", "give_up", signal.SIGABRT)])
 def test_a_message_that_kills_the_process_becomes_a_dead_letter(shop, place, bug, fatal):
     shop.start({})
-    shop.order_fatally(place, bug)
+    shop.order_before_bug(place, bug)
     letter, = shop.dead_letters(1)
     assert (letter["context"], letter["message"], letter["fields"]["bug"]) == ("receipt", "issue_receipt", bug)
     assert f"crashed with {fatal.name}" in letter["error"] and bug in letter["error"]
@@ -227,7 +229,8 @@ def test_a_slow_message_beside_a_crash_is_handled_without_an_operator(shop, hold
     shop.start(LONG_STEPS)
     innocent = shop.order("receipt", str(hold))
     shop.wait_for_step(f"receipt/{innocent}")
-    shop.order_fatally("receipt", "write_to_null")
+    shop.order_before_bug("receipt", "write_to_null")
+    shop.wait(lambda: shop.deaths, "a death")
     hold.unlink()
     shop.wait_for_receipt(innocent)
     assert shop.dead_letters(1)[0]["fields"]["bug"] == "write_to_null"
@@ -237,7 +240,9 @@ def test_a_slow_message_beside_a_crash_is_handled_without_an_operator(shop, hold
 
 def test_a_request_that_kills_the_process_does_so_once(shop):
     shop.start({})
-    shop.order_fatally("payment", "write_to_null")
+    with contextlib.suppress(requests.ConnectionError):
+        shop.send("payment", "write_to_null")
+    shop.wait(lambda: shop.deaths, "a death")
     shop.wait_until_it_serves()
     assert len(shop.deaths) == 1
 
@@ -261,8 +266,7 @@ def test_a_projection_that_loops_or_crashes_fails_only_its_view(shop, bug):
         return any(build["state"] == "failed" for context in contexts for build in context.get("builds", []))
 
     shop.start(SHORT_STEPS)
-    with contextlib.suppress(requests.ConnectionError):
-        shop.send("projection", bug)
+    shop.order_before_bug("projection", bug)
     shop.wait(has_failed, "a failed view")
     shop.wait_until_it_serves()
     shop.wait(has_failed, "a view that stays failed")
@@ -351,8 +355,7 @@ def test_the_customer_who_causes_a_failure_is_refused_at_every_node_and_named(sh
     eve, kim = (people.token("customer", sub=name) for name in ("eve", "kim"))
     shop.start(SHORT_STEPS | people.settings | {"http.managementToken": people.token("manager", sub="boss")})
     if bug != "throw":
-        with contextlib.suppress(requests.ConnectionError):
-            order(shop.leader(), eve, place, bug)
+        shop.order_before_bug(place, bug, headers={"Authorization": "Bearer " + eve})
         shop.dead_letters(1)
         shop.wait_until_it_serves()
     flaw = (place, bug) if bug == "throw" else ()

@@ -37,8 +37,13 @@ int recurse(int depth) {
   return depth < 0 ? 0 : recurse(depth + 1) + frame[0];
 }
 
-// A path is no bug: the function is only slow, for as long as that file exists.
+void wait_while_exists(const std::filesystem::path& file) {
+  while (std::filesystem::exists(file)) std::this_thread::sleep_for(10ms);
+}
+
+// A path is no bug: the function is only slow, for as long as that file exists. The file $BUGS_GATE delays every bug in the same way.
 void run_bug(const std::string& bug) {
+  if (const char* const gate = std::getenv("BUGS_GATE")) wait_while_exists(gate);
   if (bug == "spin_forever") spin_forever();
   if (bug == "sleep_forever") sleep_forever();
   if (bug == "write_to_null") write_to_null();
@@ -46,7 +51,7 @@ void run_bug(const std::string& bug) {
   if (bug == "recurse") recurse(0);
   if (bug == "throw") throw std::runtime_error("a bug");
   if (bug == "sleep") std::this_thread::sleep_for(500ms);
-  while (bug.starts_with('/') && std::filesystem::exists(bug)) std::this_thread::sleep_for(10ms);
+  if (bug.starts_with('/')) wait_while_exists(bug);
 }
 
 struct flaw {
