@@ -15,6 +15,7 @@ all= soak=
 case ${1:-} in
   --all) all=yes && shift ;;
   --soak) soak=yes && shift ;;
+  --help | -h) exec sed -n '2,/^[^#]/s/^# //p' "${BASH_SOURCE[0]}" ;;
 esac
 unset CREMA_TOKEN CREMA_URL CREMA_CONFIG  # these may point to the user's own node
 

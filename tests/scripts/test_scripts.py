@@ -169,9 +169,10 @@ def test_libphonenumber_is_only_unpacked_where_it_would_remove_the_builds_boost(
     assert ("libphonenumber-dev" in installed(machine)) != is_unpacked
 
 
-def test_help_needs_no_build(tmp_path):
-    done = subprocess.run([shutil.copy(REPOSITORY / "run.sh", tmp_path), "--help"], capture_output=True, text=True)
-    assert done.returncode == 0 and "./run.sh --cluster 3" in done.stdout
+@pytest.mark.parametrize("script, example", [("run.sh", "./run.sh --cluster 3"), ("test.sh", "./test.sh --all")])
+def test_help_needs_no_build(tmp_path, script, example):
+    done = subprocess.run([shutil.copy(REPOSITORY / script, tmp_path), "--help"], capture_output=True, text=True)
+    assert done.returncode == 0 and example in done.stdout
 
 
 def test_the_tests_say_what_runs_and_what_is_left(tmp_path):
