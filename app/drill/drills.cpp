@@ -451,6 +451,10 @@ void print_indented(const std::string& text) {
   for (int i = 0; i < lines_max && std::getline(lines, line); ++i) print_line("          " + line.substr(0, columns_max));
 }
 
+bool has_backlog(const deployment& node, const std::string& context) {
+  return context_status(node, context).at("outbox") >= steady_customers;
+}
+
 bool is_delivered(deployment& node, const std::string& context) {
   return node.eventually([&] { return context_status(node, context).at("outbox") == 0; });
 }
@@ -501,8 +505,7 @@ void block_context(deployment& node, workload& load, const std::string& context,
   print_line("Injecting a fault: every rule of " + context + " blocks its thread for " + std::to_string(block_ms) + " ms");
   node.request("POST", "/actuator/faults", {{"target", context}, {"kind", "block"}, {"delayMinMs", block_ms}, {"delayMaxMs", block_ms}});
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
-    out.check(run_phase(node, time, [&] { return context_status(node, context).at("outbox") >= steady_customers; }),
-              "Messages wait for " + context);
+    out.check(run_phase(node, time, [&] { return has_backlog(node, context); }), "Messages wait for " + context);
   });
   out.add_row(context + " blocks", counted);
   out.check(counted.all_accepted(), "All requests are accepted");
@@ -511,14 +514,13 @@ void block_context(deployment& node, workload& load, const std::string& context,
   out.check(is_delivered(node, context), "All messages are handled");
 }
 
-// A message is handled before it is durable, so a crash can lose it together with the request that caused it. Then there is no dead letter.
-// So the fault hits a message that has waited on disk.
+// Only a durable message becomes a dead letter after a crash. So the context is stopped first, until its messages are on disk.
 void crash_process(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
   const auto path = "/actuator/contexts/" + context;
   out.add_row(context + " crashes", load.run(steady_customers, steady_pause_max, [&] {
     print_line("Stopping " + context + " until messages wait for it");
     node.request("POST", path + "/stop", json::object());
-    run_phase(node, time / 2, [&] { return context_status(node, context).at("outbox") >= steady_customers; });
+    out.check(run_phase(node, time / 2, [&] { return has_backlog(node, context); }), "Messages wait for " + context);
     node.request("POST", path + "/stop", json::object());  // responds once everything before it is durable
     print_line("Injecting a fault: a rule of " + context + " crashes the process. The drill starts it again");
     node.request("POST", "/actuator/faults", {{"target", context}, {"kind", "segfault"}, {"count", 1}});

@@ -85,7 +85,7 @@ class Shop:
         return id_of(answer.headers["Location"])
 
     def order_before_bug(self, place, bug, **options):
-        """The bug waits for the response. A message is handled before it is durable, so an earlier crash could lose the whole order."""
+        """Delays the bug until the order is accepted. An earlier crash could lose the order, which is not yet durable."""
         self.gate.touch()
         self.order(place, bug, **options)
         self.gate.unlink()
