@@ -21,7 +21,8 @@ guarded_clock::guarded_clock(const clock& machine, std::chrono::milliseconds jum
 
 timestamp guarded_clock::wall() const noexcept {
   const auto steady = machine_.steady_ms(), now = machine_.wall().ms;
-  const auto expected = steady + ahead_ms_.load(std::memory_order_relaxed);
+  auto ahead = ahead_ms_.load(std::memory_order_relaxed);
+  const auto expected = steady + ahead;
   const auto off = now - expected;
   auto since = doubted_since_ms_.load(std::memory_order_relaxed);
   if (std::abs(off) <= jump_min_ms_) {
@@ -30,15 +31,15 @@ timestamp guarded_clock::wall() const noexcept {
       telemetry::log(telemetry::level::info, "the system clock is correct again; its jump was ignored");
     return {now};
   }
-  if (since == trusted) {
+  if (since == trusted && settle_ms_ > 0) {
     if (doubted_since_ms_.compare_exchange_strong(since, steady))
       telemetry::log(telemetry::level::warn, "the system clock has jumped; the new time is accepted if it persists (runtime.clockSettleMs)",
                      {{"by_ms", std::to_string(off)}});
     return {expected};
   }
-  if (steady - since < settle_ms_) return {expected};
-  if (!doubted_since_ms_.compare_exchange_strong(since, trusted)) return {now};  // another thread follows it
-  ahead_ms_ = now - machine_.steady_ms();
+  if (settle_ms_ > 0 && steady - since < settle_ms_) return {expected};
+  if (!ahead_ms_.compare_exchange_strong(ahead, now - steady)) return {now};  // another thread follows it
+  doubted_since_ms_ = trusted;
   jumped_ms_ += off;
   last_jump_ms_ = off;
   last_jump_at_ms_ = now;

@@ -36,6 +36,14 @@ TEST_CASE("clock: a small adjustment of the system clock is followed immediately
   CHECK(m.clock.look().jumps == 0);
 }
 
+TEST_CASE("clock: given no time to settle, then the first reading after a jump has the new time") {
+  testing::virtual_clock machine;
+  const guarded_clock clock(machine, jump_min, milliseconds(0));
+  machine.jump(hours(1));
+  CHECK(clock.wall().ms == machine.wall().ms);
+  CHECK(clock.look().jumps == 1);
+}
+
 TEST_CASE("clock: given a jump that does not last, then nobody notices it") {
   guarded_machine m;
   m.machine.jump(hours(960));
