@@ -9,6 +9,7 @@
 #include "cluster/transport/settings_comparison.hpp"
 #include "core/base/process/process.hpp"
 #include "core/declaration/microservices.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/maintenance/mend_copy.hpp"
 #include "storage/tables/format.hpp"
@@ -95,7 +96,9 @@ shard_id stored_shard_count(const std::filesystem::path& directory, storage::nod
     const auto of_shard = found == 0 ? directory : directory / storage::name_of_shard(shard);
     const bool has_old_replica = fs::exists(of_shard / "removed") || fs::exists(of_shard / "differing");
     is_used = is_used || has_old_replica || storage::no_replica_marker.exists(of_shard);
-    if (!fs::exists(of_shard / storage::data_file_name)) continue;
+    const auto contents = storage::read_contents(of_shard);
+    const bool is_unfinished = contents && !contents->several && contents->state == storage::directory_state::being_created;
+    if (is_unfinished || !fs::exists(of_shard / storage::data_file_name)) continue;
     auto data = read_replica(replica_dependencies_of(of_shard, store));
     if (!data) data = storage::open_node_store(of_shard, store);
     const auto now = data->read();
