@@ -59,13 +59,17 @@ void shard_machine::take(input::leave& l) {
 void shard_machine::advance_leaving() {
   if (!on_left_ || has_actors_ || hand_over_) return;
   constexpr std::chrono::seconds removed_within{10};  // after that, the shard has lost a voter, as if the node had failed
-  const bool awaits_removal = is_leaving_cluster() && now_ - stopping_since_ < removed_within && !has_left_cluster();
+  const bool may_wait = is_leaving_cluster() && now_ - stopping_since_ < removed_within;
+  const bool awaits_removal = may_wait && !has_left_cluster();
+  // An announcement can be lost, so the node goes on announcing its departure until the leader has erased its row.
+  const auto& metadata = replica_.leader_metadata();
+  const bool is_listed = replica_.has_fresh_metadata(now_) && metadata && metadata->nodes.contains(settings_.node);
   if (replica_->agreement().status().as == role::leader) {
     if (!std::exchange(has_retried_leaving_, true) || (awaits_removal && !candidates().empty())) {
       needs_another_step_ = true;
       return begin_transfer(candidates());
     }
-  } else if (awaits_removal) {
+  } else if (awaits_removal || (may_wait && is_listed)) {
     return;
   }
   if (is_leaving_cluster() && !bootstrap_ && !std::exchange(has_announced_departure_, true)) announce();  // so that its row goes, too

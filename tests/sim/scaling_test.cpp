@@ -1,6 +1,8 @@
 // A microservice is added to a running system, and one grows and shrinks (docs/adr/0157). Messages are lost, and nodes are killed
 // meanwhile.
 #include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+#include <set>
 
 #include <crema/system_builder.hpp>
 #include "core/declaration/microservices.hpp"
@@ -152,6 +154,33 @@ TEST_CASE("scaling: a node that cluster.join does not list leaves when it stops,
 
   added.starts_at = 0;
   s.converge();
+}
+
+TEST_CASE("scaling: given a node that stops, when its messages are lost for a moment, then the cluster still forgets it") {
+  constexpr std::size_t first = 1;  // node of the microservice
+  const auto moments_until_loss = GENERATE(range<std::uint64_t>(1, 25));
+  CAPTURE(moments_until_loss);
+  shop s(1, "order");
+  auto& added = s.add();
+  s.cluster().calm();
+  s.converge();
+  const auto roles_of_added = [&] {
+    std::multiset<std::string> roles;
+    for (const auto status = nlohmann::json::parse(s.ask(first, "GET /actuator/cluster").body); const auto& shard : status.at("shards"))
+      for (const auto& node : shard.at("nodes"))
+        if (node.at("node") == name_of_node(added.index)) roles.insert(node.at("role").get<std::string>());
+    return roles;
+  };
+  const auto has_replica = [&] { return std::ranges::any_of(roles_of_added(), [](const auto& role) { return role != "none"; }); };
+  REQUIRE(has_replica());
+
+  added.starts_at = simulated_cluster::never;
+  simulated_cluster::stop(added);
+  s.live(moments_until_loss);
+  for (std::size_t to = 0; to < added.index; ++to) s.cluster().peer_connections().cut(added.index, to);
+  s.live(30);
+  s.cluster().peer_connections().repair();
+  s.live_until([&] { return !added.is_up() && roles_of_added().empty(); });
 }
 
 }  // namespace crema::sim::scaling_test
