@@ -229,7 +229,7 @@ void node::start() {
   if (!given_.manual_scheduler) journal_->start(*given_.threads);
   if (given_.copy)
     copier_ = std::make_unique<view_copier>(*given_.system, *given_.store, shared_->history, *given_.copy, *given_.metrics, shared_->time,
-                                            given_.shard_map);
+                                            given_.shard_map, shared_->global_views);
   shared_->unpurged_copy = std::bind_front(&node::unpurged_copy, this);
   leader_period_ =
       given_.traces->begin_period(static_cast<std::uint16_t>(settings_.place.shard), shared_->first_sequence, given_.time->steady_us());
@@ -685,6 +685,26 @@ void node::take_settlement_step(const json& step, settlement_handler done) {
   for_books.writes_off = settlement.is_written_off;
   for_books.done = [pending](std::optional<rejection> why) { pending->answer(std::move(why)); };
   send_to(bookkeeper, std::move(for_books));
+}
+
+void node::probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) {
+  const auto running = answers_.enter();
+  if (!running || !is_confirmed()) return done(rejection::stopped("The shard is starting, recovering or stopping."));
+  journal_->when_durable(journal_->next_sequence() - 1, [] {});  // so that bookkeeping does not wait for another commit
+  if (probe.goal.empty()) return done(queries_.query([&](const auto& now) { return probe_messages(*shared_, now, probe); }));
+  if (probe.goal.size() != settings_.place.shards) return done(rejection::invalid("goal", "The probe is for another number of shards."));
+  const auto report =
+      std::make_shared<barrier_report>(queries_.query([&](const auto& now) { return probe_followers(*shared_, now, probe.goal); }));
+  if (auto lag = copier_ ? copier_->lag_behind(probe.goal) : std::nullopt) report->pending.insert(std::move(*lag));
+  if (settings_.place.shards == 1 || !shared_->references->is_owner(settings_.place.shard)) return done(*report);
+
+  const auto pending = std::make_shared<pending_operation>(
+      [done, report](const std::optional<rejection>& why) { done(why ? result<barrier_report>(*why) : result<barrier_report>(*report)); });
+  const auto copied = [report, pending](const sync_result& found) {
+    if (!found.missing.empty()) report->pending.insert({"reference data", {}, "behind"});
+    pending->answer({});
+  };
+  shared_->references->sync(sync_goal::all_shards, answers_.guard(copied), milliseconds(500));
 }
 
 void node::forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) {

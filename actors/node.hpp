@@ -136,6 +136,7 @@ class node final : public shard_facade {
   void resolve_call(entry_id id, std::optional<http_response> response, done_handler done) override;
   void resume_calls(std::optional<std::uint16_t> service, done_handler done) override;
   void take_settlement_step(const nlohmann::json& step, settlement_handler done) override;
+  void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) override;
   void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override;

@@ -29,13 +29,21 @@ constexpr char duty_name[] = "viewCopy";
 }  // namespace
 
 view_copier::view_copier(const system_declaration& system, const storage::store& from, std::string_view history, view_copy& to,
-                         telemetry::metrics& metrics, const clock& time, const storage::shard_map* shards)
-    : types_(system.catalog()), from_(from), history_(history), to_(to), shards_(shards), metrics_(metrics), time_(time) {
-  const auto in = storage::read_shard_position(*from.read());
+                         telemetry::metrics& metrics, const clock& time, const storage::shard_map* shards,
+                         std::span<const synchronized<global_view_status>> global_views)
+    : types_(system.catalog()),
+      from_(from),
+      history_(history),
+      to_(to),
+      shards_(shards),
+      global_statuses_(global_views),
+      in_(storage::read_shard_position(*from.read())),
+      metrics_(metrics),
+      time_(time) {
   for (const auto& v : system.views)
-    if (!storage::spans_shards(v, in))
+    if (!storage::spans_shards(v, in_))
       views_.push_back({&v});
-    else if (storage::follows_all_shards(v, in))
+    else if (storage::follows_all_shards(v, in_))
       global_views_.push_back({&v});
   refresh_ = metrics.add_refresh([this, lag = std::shared_ptr<const telemetry::gauge>()]() mutable {
     if (position_ == 0) return;
@@ -67,6 +75,21 @@ nlohmann::json view_copier::health() const {
 }
 
 telemetry::duty view_copier::duty() const { return progress_.report(duty_name, time_.steady_ms(), age_max); }
+
+std::optional<pending_effect> view_copier::lag_behind(const std::vector<std::uint64_t>& goal) const {
+  const auto copied = copied_.get();
+  const auto has_reached_goal = [&](const auto& positions) { return storage::journal_follower::has_reached(positions, goal); };
+  if (copied.own < goal[in_.shard] || !std::ranges::all_of(copied.global, has_reached_goal))
+    return pending_effect{"view copy", {}, "behind", duty().last_error};
+  return copied.has_failed_view ? std::optional(pending_effect{"view copy", {}, "failed", duty().last_error, true}) : std::nullopt;
+}
+
+void view_copier::publish_positions() {
+  copied_positions copied{position_, {}, !view_error_.empty()};
+  for (const auto& v : global_views_)
+    if (!v.has_failed) copied.global.push_back(v.positions);
+  copied_.set(std::move(copied));
+}
 
 void view_copier::run(const std::stop_token& stop) {
   for (auto pause = first_pause; !stop.stop_requested(); pause = std::min(pause * 2, longest_pause)) {
@@ -100,6 +123,7 @@ void view_copier::follow(const std::stop_token& stop) {
     const auto began_ms = time_.steady_ms();
     if (copy_some(stop)) continue;
     view_error_.empty() ? progress_.succeed(duty_name, began_ms) : progress_.give_up(duty_name, view_error_);
+    publish_positions();
     purged_ = purge;
     failure_.clear();
     unique_lock lock(mutex_);
@@ -110,7 +134,11 @@ void view_copier::follow(const std::stop_token& stop) {
 // The journal may be behind the checkpoint, if older data was put in place or a cluster recovered without its last acknowledged commits.
 void view_copier::resume(std::string_view checkpoint) {
   for (auto& v : views_) v.records = storage::view_group({v.declared});
-  for (auto& v : global_views_) v.order = {};
+  for (auto& v : global_views_) {
+    v.order = {};
+    v.positions.clear();
+  }
+  copied_.set({});
   next_event_ = 0;
   last_ = {};
   caught_up_ = false;
@@ -172,10 +200,11 @@ void view_copier::show(const storage::view_group& view, const storage::journal_r
 bool view_copier::copy_global(copied_global_view& view, const std::stop_token& stop) {
   std::vector<storage::record_ptr> some;
   storage::shown_order stored;
+  // Before the snapshot, which then has all rows up to these positions.
+  auto positions = global_statuses_.empty() ? std::vector<std::uint64_t>() : global_statuses_[view.declared->index].get().positions;
   {
     std::vector<std::unique_ptr<storage::snapshot>> snapshots;
     const auto own = from_.read();
-    const auto in = storage::read_shard_position(*own);
     stored = storage::shown_order::read(*own, *view.declared);
     if (view.order.count > 0 && (stored.build != view.order.build || stored.count < view.order.count)) {
       to_.give_up();
@@ -183,11 +212,12 @@ bool view_copier::copy_global(copied_global_view& view, const std::stop_token& s
     }
     const auto state = storage::read_build_state(*own, {view.declared->resource.id});
     view.is_complete = state && state->phase == storage::build_phase::complete;
+    if (stored.count == view.order.count) view.positions = positions;
     if (stored.count == view.order.count || (state && state->phase == storage::build_phase::clearing)) return false;
     try {
       std::vector<const storage::snapshot*> shards;
-      for (shard_id s = 0; s < in.shards; ++s)
-        shards.push_back(s == in.shard ? own.get() : snapshots.emplace_back(shards_->state_of(s).read()).get());
+      for (shard_id s = 0; s < in_.shards; ++s)
+        shards.push_back(s == in_.shard ? own.get() : snapshots.emplace_back(shards_->state_of(s).read()).get());
       storage::shown_order::visit(shards, *view.declared, types_, view.order.count, [&](const storage::record_ptr& r) {
         some.push_back(r);
         return some.size() < records_per_commit && !stop.stop_requested();
@@ -197,6 +227,7 @@ bool view_copier::copy_global(copied_global_view& view, const std::stop_token& s
   const storage::view_group shown({view.declared});
   for (const auto& r : some) show(shown, *r);
   view.order = {stored.build, view.order.count + some.size()};
+  if (view.order.count == stored.count) view.positions = std::move(positions);
   return some.size() == records_per_commit;
 }
 

@@ -196,11 +196,17 @@ void engine::start(bool listens, std::optional<int> inherited_socket) {
   accept_pause_.emplace(acceptor_->get_executor());
   drain_timer_.emplace(acceptor_->get_executor());
   if (listens) net::post(acceptor_->get_executor(), [self = shared_from_this()] { self->accept(); });
-  systems.handle_other_nodes([weak = weak_from_this()](std::function<void()> work) {
+  const auto run_slowly = [weak = weak_from_this()](std::function<void()> work) {
     const auto self = weak.lock();
     if (!self) return;
     const lock_guard lock(self->mutex_);
     if (!self->stopped_) self->slow->post(std::move(work));
+  };
+  systems.handle_other_nodes(run_slowly);
+  // stop() waits for such a timer, so the delays must be short.
+  systems.run_later_by([run_slowly, loop = loops_.front().get_executor()](std::int64_t delay_ms, auto work) {
+    const auto delay = std::make_shared<timer>(loop, std::chrono::milliseconds(delay_ms));
+    delay->async_wait([delay, run_slowly, work](const boost::system::error_code&) { run_slowly([work] { work(steady_ms()); }); });
   });
   revocations_timer_.emplace(acceptor_->get_executor());
   const auto* const only = systems.find("/");  // a cluster serves one system

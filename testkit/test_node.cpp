@@ -176,7 +176,11 @@ http_response send(const http_request& whole, const http::server_settings& serve
   if (count() > 1) level();
   sim::transport through(facade(), clock(), ++requests, webhook_dependencies_of((*this)[0].shared().settings.system, secrets), server);
   const auto x = through.send(bytes_of(whole));
-  if (!run_until([&] { return x->answer.has_value(); })) throw failure(whole.method + " " + whole.target + " got no answer", where);
+  const auto is_answered = [&] {
+    through.run_due();
+    return x->answer.has_value();
+  };
+  if (!run_until(is_answered)) throw failure(whole.method + " " + whole.target + " got no answer", where);
   return plain(*x->answer);
 }
 

@@ -47,6 +47,7 @@ class projector : public base_actor {
     shared_.journal.after_durable(this, resume_reading{}, guard_);
     return handle([this](committed_batch_ptr& b) { receive(std::move(b)); },
                   [this](written) {
+                    if (views_) publish_committed_position();
                     rounds_left_ = behind_ ? 0 : rounds_between_writes;
                     rest();
                   },
@@ -84,6 +85,7 @@ class projector : public base_actor {
   void load() {
     views_ = std::make_unique<storage::projection>(view_list(), shared_.store);
     awaited_ = storage::views_of(shared_.system, context_.index, shared_.settings.place);
+    followed_.clear();
     log_.seek(views_->position());
     views_->on_visible([this](const storage::journal_record& r) {
       if (!reading_ && r.trace.sampled) record_shown(r, false);  // no spans for old records while catching up
@@ -100,6 +102,7 @@ class projector : public base_actor {
     const auto built = std::stable_partition(awaited_.begin(), awaited_.end(), is_unfinished);
     if (built != awaited_.end()) {
       views_->add({built, awaited_.end()});
+      followed_.insert(followed_.end(), built, awaited_.end());
       awaited_.erase(built, awaited_.end());
       log_.seek(views_->position());
     }
@@ -197,10 +200,15 @@ class projector : public base_actor {
   void write() {
     assert_that(!writing_, "a projector has one write in progress at a time");
     auto item = unwritten_records_ < records_per_write ? views_->take() : views_->take_with_checkpoint();
-    if (!item) return;
+    if (!item) return publish_committed_position();
     unwritten_records_ = 0;
     writing_ = true;
     if (!shared_.journal.append_and_notify({.guard = guard_, .derived = std::move(*item), .deferrable = true}, this, written{})) quit();
+  }
+
+  // No record is applied while a write is in progress, so the position is that of the last write, or no row has changed since.
+  void publish_committed_position() {
+    for (const auto* const view : followed_) shared_.status.committed_view_positions[view->index] = log_.position();
   }
 
   // Under load one write covers the events of several commits: rows that change together are written together. There is no delay if the
@@ -221,7 +229,7 @@ class projector : public base_actor {
   const context_declaration& context_;
   const fence guard_;
   std::unique_ptr<storage::projection> views_;
-  view_list awaited_;                // the context's views that are not in views_
+  view_list followed_, awaited_;     // the context's views that are in views_, and the others
   view_list waiting_for_finders_;    // their projections search an index that is being built
   bool is_check_scheduled_ = false;  // a check for completed builds is scheduled
   storage::journal_follower log_{shared_.types};

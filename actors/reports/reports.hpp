@@ -20,6 +20,7 @@
 #include "core/ports/service_transport.hpp"
 #include "core/ports/shard_operations.hpp"
 #include "core/queries/backlog.hpp"
+#include "core/queries/barrier.hpp"
 #include "core/queries/condition.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/layout/record.hpp"
@@ -86,6 +87,11 @@ nlohmann::json holds_report(services& shared, std::optional<std::uint16_t> conte
 nlohmann::json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
 nlohmann::json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
 nlohmann::json dead_letters_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter);
+/// How a barrier shows a message of the outbox.
+pending_effect pending_effect_of(const services& shared, const storage::snapshot& now, storage::stored_message message);
+/// The two stages of a barrier. `goal` has an entry for each shard.
+barrier_report probe_messages(const services& shared, const storage::snapshot& now, const barrier_probe& probe);
+barrier_report probe_followers(services& shared, const storage::snapshot& now, const std::vector<std::uint64_t>& goal);
 /// Why a dead letter must not be replayed, or nullopt if it may be.
 std::optional<std::string> why_not_replayable(const services& shared, std::uint64_t id, const storage::dead_letter& letter);
 inline constexpr const char* key_answered = "the caller has retried the request, and its Idempotency-Key already has a response.";

@@ -68,9 +68,9 @@ class lister {
  public:
   lister(const services& shared, const storage::snapshot& now) : shared_(shared), now_(now) {}
 
-  // Describes a message without reading it.
-  waiting look_at(const storage::outbox_ref& ref) const {
-    waiting w{reason::in_transit, ref, failures_of(shared_, ref)};
+  waiting look_at(stored_message_ptr message) const {
+    const auto ref = message->ref;
+    waiting w{reason::in_transit, ref, failures_of(shared_, ref), std::move(message)};
     const auto& context = shared_.contexts[ref.where.context];
     if (const auto shard = storage::destination_shard(ref.where); shard && shared_.is_shard_down(*shard))
       w.why = reason::receiver_down;
@@ -78,6 +78,7 @@ class lister {
       w.why = reason::context_stopped;
     else if (w.failed.tries > 0)
       w.why = reason::failing;
+    if (w.message->call && w.why != reason::context_stopped) w.why = reason_of_call(w);
     return w;
   }
 
@@ -96,9 +97,7 @@ class lister {
     scan.messages(of, [&](stored_message_ptr m) {
       ++matches;
       if (++in_lane[m->ref.where] > listed_max) return scans_all;
-      auto& w = all.emplace_back(look_at(m->ref));
-      w.message = std::move(m);
-      if (w.message->call && w.why != reason::context_stopped) w.why = reason_of_call(w);
+      all.push_back(look_at(std::move(m)));
       return true;
     });
     choose(all);
@@ -230,6 +229,13 @@ json outbox_report(const services& shared, const storage::snapshot& now, const b
   json rows = json::array();
   for (const auto& w : found.listed) rows.push_back(list.shown(w));
   return {{"messages", std::move(rows)}, {"more", found.more}};
+}
+
+pending_effect pending_effect_of(const services& shared, const storage::snapshot& now, storage::stored_message message) {
+  const auto w = lister(shared, now).look_at(std::make_shared<storage::stored_message>(std::move(message)));
+  const auto* const kind = w.message->call ? "call" : w.message->is_outbound() ? "notification" : "message";
+  return {kind, shared.system.contexts[w.ref.where.context].name, std::string(name_of(w.why)), w.failed.last_error,
+          w.why == reason::context_stopped || w.why == reason::paused};
 }
 
 json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {

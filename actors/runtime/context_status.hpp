@@ -68,11 +68,13 @@ struct context_status {
   std::atomic<std::int64_t> timers{0};               ///< that have not fired
   std::atomic<std::uint64_t> restarts{0};
   std::atomic<std::uint64_t> dead_letters{0};
-  std::atomic<std::uint64_t> failing_receivers{0};               ///< call receivers whose last attempt failed
-  std::atomic<std::uint64_t> waiting_for_receivers{0};           ///< calls queued for those receivers
-  std::atomic<int> lanes_closed{0};                              ///< partitions that do not take requests yet, or their bulkhead
-  std::atomic<std::uint64_t> last_id{0};                         ///< highest number allocated
-  std::atomic<std::uint64_t> views_position{0};                  ///< of its projector; 0: it has no view, or has not begun
+  std::atomic<std::uint64_t> failing_receivers{0};      ///< call receivers whose last attempt failed
+  std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< calls queued for those receivers
+  std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet, or their bulkhead
+  std::atomic<std::uint64_t> last_id{0};                ///< highest number allocated
+  std::atomic<std::uint64_t> views_position{0};         ///< of its projector; 0: it has no view, or has not begun
+  /// By view: its committed rows show all records before this sequence.
+  std::vector<std::atomic<std::uint64_t>> committed_view_positions;
   std::vector<std::atomic<std::uint64_t>> asks_to_other_shards;  ///< of its aggregates, by the partner's context
   storage::used_numbers recorded;                                ///< aggregates that have recorded something
   bulkhead_status bulkhead;

@@ -250,6 +250,13 @@ bool counted_books::has_caught_up(std::vector<std::uint64_t>& owed) {
   return true;
 }
 
+bool counted_books::has_counted(std::uint64_t sequence) {
+  const lock_guard lock(mutex_);
+  catch_up();
+  const auto is_level = [sequence](const peer& p) { return !p.has_more && p.confirmed >= std::min(sequence, p.owed_before); };
+  return !log_.is_behind() && storage::journal_follower::lag(log_.position(), sequence) == 0 && std::ranges::all_of(peers_, is_level);
+}
+
 std::optional<std::vector<book_sums::number_difference>> counted_books::compare(std::vector<book_sums::number_difference> numbers,
                                                                                 bool accepts) {
   const lock_guard lock(mutex_);

@@ -69,6 +69,8 @@ class counted_books {
   /// Whether this shard has counted all that it knows of, and the others have counted what it owed them at first. Under load, there is
   /// always more. `owed` is empty in the first call, and keeps that state.
   bool has_caught_up(std::vector<std::uint64_t>& owed);
+  /// Whether the amounts of this shard's records before `sequence` are counted, here and in the other shards.
+  bool has_counted(std::uint64_t sequence);
   /// Returns those of the numbers whose difference is not the accepted one, and with `accepts` accepts it. Nothing: a number is in a group,
   /// so the books must be counted again, by read_journal().
   std::optional<std::vector<book_sums::number_difference>> compare(std::vector<book_sums::number_difference> numbers, bool accepts);

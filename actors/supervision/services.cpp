@@ -57,6 +57,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
     status.recorded.add_all_up_to(status.last_id);
     status.active_in = std::vector<std::atomic<std::int64_t>>(s.partitions);
     status.asks_to_other_shards = std::vector<std::atomic<std::uint64_t>>(declared.contexts.size());
+    status.committed_view_positions = std::vector<std::atomic<std::uint64_t>>(declared.views.size());
     status.leaving = std::vector<std::atomic<std::int64_t>>(s.place.shards);
     if (c.service) status.settings = {service_bulkhead, {c.service->rate_per_second}};
     if (const auto known = s.contexts.find(c.name); known != s.contexts.end()) status.settings = known->second;

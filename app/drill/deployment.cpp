@@ -164,6 +164,11 @@ bool deployment::eventually(const std::function<bool()>& condition) {
   return true;
 }
 
+// Between two barriers, eventually() notices a node that has exited.
+bool deployment::pass_barrier() {
+  return eventually([this] { return send("GET", "/actuator/barrier?timeoutMs=10000").status == 200; });
+}
+
 void deployment::wait_until(steady_clock::time_point end) {
   while (steady_clock::now() < end) probe();
 }

@@ -38,6 +38,8 @@ class deployment {
 
   /// Probes readiness while it waits. False if the condition is not met within a minute. Throws if a node exits unexpectedly.
   bool eventually(const std::function<bool()>& condition);
+  /// Waits until all acknowledged changes have had their effects, also under load. Fails like eventually().
+  bool pass_barrier();
   void wait_until(steady_clock::time_point end);
   /// Sends the signal, waits for the exit, starts the node again, and waits until it is ready.
   void restart(std::size_t index, int signal) { restart(nodes_.at(index).name, signal); }

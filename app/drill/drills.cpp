@@ -325,15 +325,16 @@ void partner_down(const definition& system, milliseconds phase, report& out) {
 void receiver_down(const definition& system, milliseconds phase, report& out) {
   deployment nodes(system);
   workload load(nodes, system, workload::kind::orders);
-  const auto waiting = [&] { return context_status(nodes, system.later).at("outbox").get<std::size_t>(); };
   kill_microservice(nodes, system.later, out);
   const auto killed = load.run(steady_customers, steady_pause_max, [&] { keep_accepting(nodes, load, phase); });
   out.add_row(system.later + " killed", killed);
   out.check(killed.all_accepted(), "All requests are accepted, because " + system.later + " works asynchronously");
+  // No barrier can pass while a microservice is down.
+  const auto waiting = [&] { return context_status(nodes, system.later).at("outbox").get<std::size_t>(); };
   const bool queued = nodes.eventually([&] { return waiting() >= killed.accepted; });
   out.check(queued, "Their messages wait in the outbox (" + std::to_string(waiting()) + ")");
   start_microservice(nodes, system.later, out);
-  out.check(nodes.eventually([&] { return waiting() == 0; }), "All messages are delivered");
+  out.check(nodes.pass_barrier(), "All messages are delivered");
   load.verify(out);
 }
 
@@ -455,13 +456,9 @@ bool has_backlog(const deployment& node, const std::string& context) {
   return context_status(node, context).at("outbox") >= steady_customers;
 }
 
-bool is_delivered(deployment& node, const std::string& context) {
-  return node.eventually([&] { return context_status(node, context).at("outbox") == 0; });
-}
-
 void check_dead_letter(deployment& node, const std::string& context, const std::string& cause, report& out) {
-  json letters;
-  node.eventually([&] { return !(letters = node.request("GET", "/actuator/deadletters")).empty(); });
+  node.pass_barrier();
+  const auto letters = node.request("GET", "/actuator/deadletters");
   for (const auto& letter : letters) print_indented(letter.at("error"));
   const std::string error = letters.size() == 1 && letters.front().at("context") == context ? letters.front().at("error") : "";
   const auto cause_at = error.find(cause);
@@ -469,11 +466,11 @@ void check_dead_letter(deployment& node, const std::string& context, const std::
             "Only this message is a dead letter, with its stack");
 }
 
-void replay_dead_letter(deployment& node, const std::string& context, report& out) {
+void replay_dead_letter(deployment& node, report& out) {
   print_line("Clearing the fault, and replaying the dead letter");
   node.request("DELETE", "/actuator/faults");
   const auto replayed = node.request("POST", "/actuator/deadletters/replay", json::object());
-  out.check(replayed.at("done") == 1 && is_delivered(node, context) && node.request("GET", "/actuator/deadletters").empty(),
+  out.check(replayed.at("done") == 1 && node.pass_barrier() && node.request("GET", "/actuator/deadletters").empty(),
             "The message is handled");
 }
 
@@ -497,8 +494,8 @@ void loop_in_one_aggregate(deployment& node, workload& load, const std::string& 
   });
   out.add_row(aggregate + " loops", counted);
   out.check(counted.all_accepted(), "All requests are accepted");
-  out.check(is_delivered(node, context), "The other messages to " + context + " are handled");
-  replay_dead_letter(node, context, out);
+  out.check(node.pass_barrier(), "The other messages to " + context + " are handled");
+  replay_dead_letter(node, out);
 }
 
 void block_context(deployment& node, workload& load, const std::string& context, milliseconds time, report& out) {
@@ -511,7 +508,7 @@ void block_context(deployment& node, workload& load, const std::string& context,
   out.check(counted.all_accepted(), "All requests are accepted");
   print_line("Clearing the fault");
   node.request("DELETE", "/actuator/faults");
-  out.check(is_delivered(node, context), "All messages are handled");
+  out.check(node.pass_barrier(), "All messages are handled");
 }
 
 // Only a durable message becomes a dead letter after a crash. So the context is stopped first, until its messages are on disk.
@@ -530,7 +527,7 @@ void crash_process(deployment& node, workload& load, const std::string& context,
     check_dead_letter(node, context, "crashed with SIGSEGV", out);
     out.check(keep_accepting(node, load, time / 2), "Requests are accepted again");
   }));
-  replay_dead_letter(node, context, out);
+  replay_dead_letter(node, out);
 }
 
 // No order waits for this context, so none of its bugs may fail one while the process lives.
@@ -612,7 +609,7 @@ void lose_microservice_disks(const definition& system, milliseconds time, report
   recover_microservice(nodes, load, system.later, false, time / 4, out);
   if (system.follow_up.empty()) recover_microservice(nodes, load, system.partner, true, time / 4, out);
   std::size_t written_off = 0;
-  out.check(is_delivered(nodes, system.later), "All messages to " + system.later + " are delivered");
+  out.check(nodes.pass_barrier(), "All messages to " + system.later + " are delivered");
   print_line("Writing off the open items, as 'crema losses write-off --all' does");
   const bool is_settled = nodes.eventually([&] {
     if (nodes.request("GET", "/actuator/losses").at("open").empty()) return true;

@@ -145,10 +145,7 @@ std::vector<steady_clock::time_point> workload::write_off_missing() {
 }
 
 void workload::verify(report& to) {
-  const bool balanced = nodes_.eventually([this] {
-    const auto books = nodes_.request("GET", "/actuator/books");
-    return books.at("status") == "balanced" && books.at("behind") == 0;
-  });
+  const bool balanced = nodes_.pass_barrier() && nodes_.request("GET", "/actuator/books").at("status") == "balanced";
   auto stored = stored_ids();
   std::ranges::sort(stored);
   const lock_guard lock(mutex_);

@@ -150,6 +150,9 @@ class cluster_facade final : public shard_facade {
   void take_settlement_step(const nlohmann::json& step, settlement_handler done) override {
     leader_here()->take_settlement_step(step, std::move(done));
   }
+  void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) override {
+    leader_here()->probe_barrier(probe, std::move(done));
+  }
   void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) override;
   result<nlohmann::json> add_fault(const nlohmann::json& fields) override;
   std::size_t remove_faults(std::optional<std::uint64_t> id) override { return leader_here()->remove_faults(id); }

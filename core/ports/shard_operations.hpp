@@ -15,6 +15,7 @@
 #include <crema/result.hpp>
 #include "core/ports/causal_tree_draft.hpp"
 #include "core/queries/backlog.hpp"
+#include "core/queries/barrier.hpp"
 #include "core/queries/settlement.hpp"
 
 namespace crema {
@@ -65,6 +66,8 @@ class shard_operations {
   virtual void resume_calls(std::optional<std::uint16_t> service, std::function<void(std::optional<rejection>)> done) = 0;
   /// See settle_open_items(). It may read the store on the caller's thread, and throws like a report.
   virtual void take_settlement_step(const nlohmann::json& step, settlement_handler done) = 0;
+  /// Reads the store on the caller's thread, and throws like a report. `done` is called once, on any thread.
+  virtual void probe_barrier(const barrier_probe& probe, std::function<void(result<barrier_report>)> done) = 0;
   using erasure_handler = std::function<void(const result<nlohmann::json>&)>;
   /// Begins to erase a person in all shards. `done` gets the erasure once the request is durable.
   virtual void forget(const std::vector<std::string>& subjects, bool is_dry_run, erasure_handler done) = 0;

@@ -17,7 +17,7 @@ sys.path[:0] = [str(HERE.parents[1] / folder) for folder in ("tests/support", "e
 import staff  # noqa: E402
 from cafe import won  # noqa: E402
 from chromium import PHONE, chromium  # noqa: E402
-from crema import SETTABLE_CLOCK, Node, id_of, nothing_under_way, place, set_clock, set_status, wait_until  # noqa: E402
+from crema import SETTABLE_CLOCK, Node, barrier, id_of, place, set_clock, set_status  # noqa: E402
 from microservices import Microservices  # noqa: E402
 
 SIZE = {"width": 1100, "height": 800}
@@ -26,12 +26,12 @@ PRODUCTS = ["coffee", "latte", "mocha", "coffee", "green tea", "latte", "coffee"
 
 def order_some(node):
     orders = [place(node, f"0101234{i:04}", product=product, qty=1 + i % 2) for i, product in enumerate(PRODUCTS)]
-    nothing_under_way(node)
+    barrier(node)
     for made, id in enumerate(orders[:4]):
         set_status(node, f"/drinks/{id}", "Receipted")
         if made < 2:
             set_status(node, f"/drinks/{id}", "Made")
-    nothing_under_way(node)
+    barrier(node)
 
 
 TODAY = (datetime.datetime.now(datetime.UTC).replace(day=1, hour=3) + datetime.timedelta(days=32)).replace(day=24)  # the clock only goes forward
@@ -73,8 +73,9 @@ def open_a_cafe(node, blank_page):
         body = {"lines": lines, "amt": won(amt), "dining": chance.choice(["EatIn", "TakeAway"]), **({"note": note} if note else {})}
         order = id_of(node.post("/orders", json=body, headers={"Crema-Guest-Key": GUEST_KEY}).headers["Location"])
         node.post(f"/orders/{order}/pay", json={"paymentMethod": chance.choice(["Cash", "Terminal", "Terminal"]), "amt": won(amt)}).raise_for_status()
+        barrier(node)
         for status in ("Receipted", "Made", "HandedOver")[:steps]:
-            wait_until(lambda: set_status(node, f"/drinks/{order}", status).ok, what="the drink moves on")
+            set_status(node, f"/drinks/{order}", status).raise_for_status()
         return order
 
     for day in (TODAY.replace(day=n) - datetime.timedelta(hours=1) for n in range(1, TODAY.day + 1)):
@@ -84,7 +85,7 @@ def open_a_cafe(node, blank_page):
     for minutes, steps, note in ((8, 2, None), (7, 2, None), (5, 1, "Less ice, please"), (4, 1, None), (2, 0, None), (1, 0, "Extra hot")):
         set_clock(node, TODAY - datetime.timedelta(minutes=minutes))
         orders.append(sell(steps, note))
-    nothing_under_way(node)
+    barrier(node)
     return orders[-6]
 
 
@@ -146,7 +147,7 @@ def without_a_barista():
     with tempfile.TemporaryDirectory() as directory:
         with Microservices(directory, settings={"cluster.startCommand": "./run.sh --services --only {node}"}).start() as system:
             system.nodes["drink"].kill9()
-            wait_until(system.down, 30, "drink is missed")
+            system.await_down("drink")
             for product in PRODUCTS:
                 place(system.gateway, product=product)
             yield system

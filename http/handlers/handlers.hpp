@@ -94,6 +94,9 @@ std::optional<problem> read_backlog_request(const site& s, const call& c, backlo
 action list_backlog(const site& s, const call_ptr& c);
 action change_backlog(const site& s, const call_ptr& c);
 
+// barrier.cpp
+action handle_barrier(const site& s, const call_ptr& c);
+
 // calls.cpp
 action resume_calls(const site& s, const call_ptr& c);
 action resolve_call(const site& s, const call_ptr& c);
@@ -141,6 +144,8 @@ action complete_oidc_sign_in(const site& s, const call_ptr& c);
 bool is_handled_remotely(const system_facade& facade, const request& r);
 /// Forwards the request to the leader. `base`: the base URL of links in the response.
 operation_plan ask_leader(system_facade& facade, const request& r, std::string base);
+/// Sends the request to the leader of this shard, which may be this node. `done` is called once, on any thread.
+void ask_leader_of_shard(const site& s, std::size_t shard, node_request asked, const node_responses& done);
 using shard_answers = std::vector<result<node_response>>;  ///< by shard
 /// Sends the request to the leader of each shard. `done` is called once, on any thread.
 void ask_all_leaders(const site& s, const node_request& asked, const std::function<void(const shard_answers&)>& done);

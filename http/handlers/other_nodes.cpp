@@ -192,35 +192,35 @@ operation_plan ask_leader(system_facade& facade, const request& r, std::string b
   }};
 }
 
+void ask_leader_of_shard(const site& s, std::size_t shard, node_request asked, const node_responses& done) {
+  asked.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
+  auto* const others = s.facade.shard(shard).others();
+  if (others == nullptr) return s.run_slowly([&s, asked = std::move(asked), done] { handle_node(s, asked, done); });
+  const auto take = [others, done](result<node_response> a) {
+    if (!a) others->mark_unavailable();
+    done(std::move(a));
+  };
+  if (others->is_unavailable()) return take(rejection::stopped("No leader can be reached; try again."));
+  others->ask_leader(asked, take);
+}
+
 void ask_all_leaders(const site& s, const node_request& asked, const std::function<void(const shard_answers&)>& done) {
-  auto& facade = s.facade;
   struct gathering {
     explicit gathering(std::size_t shards) : answers(shards, node_response()), open(shards) {}
     crema::mutex mutex;
     shard_answers answers GUARDED_BY(mutex);
     std::size_t open GUARDED_BY(mutex);
   };
-  const auto all = std::make_shared<gathering>(count_shards(facade));
-  for (std::size_t shard = 0; shard < count_shards(facade); ++shard) {
-    auto of_shard = asked;
-    of_shard.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
-    auto* const others = facade.shard(shard).others();
-    const auto take = [all, shard, done, others](result<node_response> a) {
-      if (!a) others->mark_unavailable();
+  const auto all = std::make_shared<gathering>(count_shards(s.facade));
+  for (std::size_t shard = 0; shard < count_shards(s.facade); ++shard)
+    ask_leader_of_shard(s, shard, asked, [all, shard, done](result<node_response> a) {
       unique_lock lock(all->mutex);
       all->answers[shard] = std::move(a);
       if (--all->open > 0) return;
       const auto answers = std::move(all->answers);
       lock.unlock();
       done(answers);
-    };
-    if (others == nullptr)
-      s.run_slowly([&s, of_shard, take] { handle_node(s, of_shard, take); });
-    else if (others->is_unavailable())
-      take(rejection::stopped("No leader can be reached; try again."));
-    else
-      others->ask_leader(of_shard, take);
-  }
+    });
 }
 
 action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& path) {

@@ -323,6 +323,10 @@ void router::handle_other_nodes(const std::function<void(std::function<void()> w
   }
 }
 
+void router::run_later_by(const delayed_executor& run) {
+  for (auto& m : all_) m.run_later = run;
+}
+
 void router::sample_conditions(const std::vector<telemetry::reading>& readings) const {
   for (const auto& m : all_) {
     m.conditions.sample(readings);

@@ -126,6 +126,9 @@ struct mounted {
   const budget_report* budgets = nullptr;  ///< set by the server
 };
 
+/// Runs `work` after a delay on a thread that may block, or drops it if the server has stopped. `work` gets the time of a steady clock.
+using delayed_executor = std::function<void(std::int64_t delay_ms, std::function<void(std::int64_t now_ms)> work)>;
+
 /// One served system, as passed to every handler. Everything it refers to must outlive it.
 struct site {
   site(const server_settings& settings, const mounted& m, authenticator& auth, route_id first_route = 0);
@@ -149,6 +152,7 @@ struct site {
   std::vector<std::unique_ptr<const site>> shards;  ///< for what only the leader of each knows; empty: there is one
   /// Runs work on a thread that may block, or drops it if the server has stopped. A copy may outlive the server.
   std::function<void(std::function<void()>)> run_slowly = [](const auto& work) { work(); };
+  delayed_executor run_later;  ///< set before the first request
   mutable condition_monitor conditions;
   std::atomic<bool> is_draining = false;
   mutable std::once_flag openapi_is_made;  // when it is first asked for: it takes some milliseconds
@@ -237,6 +241,8 @@ class router {
   cache_policy cache_policy_of(route_id route) const noexcept;
   /// Starts serving requests from other nodes. `run` executes them on a thread that may block; {} stops serving.
   void handle_other_nodes(const std::function<void(std::function<void()> work)>& run);
+  /// Sets site::run_later of each system.
+  void run_later_by(const delayed_executor& run);
   /// As condition_monitor::sample, for each system.
   void sample_conditions(const std::vector<telemetry::reading>& readings) const;
   /// From now on readiness is DOWN.

@@ -50,6 +50,10 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "Send it again, faster. Operators: http.requestReadTimeoutMs. Many of these at once indicate slow clients or an attack."},
     {conflict, "conflict", 409, "Conflict", "The current state of the resource does not allow this.",
      "Read the resource. The request was not carried out."},
+    {effects_pending, "effects-pending", 409, "Effects pending",
+     "A barrier has ended before all acknowledged changes had their effects. `pending` lists the unfinished work.",
+     "If an entry is `blocked`, remove its cause, for example by starting the context. Otherwise, send the request again with a higher "
+     "`timeoutMs`. `/actuator/outbox` lists the single messages."},
     {place_lost, "place-lost", 410, "Position lost",
      "The offset belongs to another history (the data was restored or recovered), or lies beyond the end of this one.",
      "Read again without `from` and `Last-Event-ID`. The events that you read before belong to the other history. `Crema-History` names "
@@ -209,6 +213,7 @@ response render(const problem& p, const request& r) {
   const auto outcome = r.has_idempotency_key && !p.has_checked_key ? completion::unknown : kind.outcome;
   if (!is_reading(r.verb)) append_member(out, "outcome", name_of(outcome));
   if (!p.field.empty()) append_member(out, "field", visible(p.field));
+  if (!p.members.empty()) out.append(",").append(p.members);
   out += '}';
   if (p.retry_after_ms > 0) answer.header("Retry-After", std::to_string((p.retry_after_ms + 999) / 1000));
   return answer;

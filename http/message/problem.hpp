@@ -28,6 +28,7 @@ enum class problem_code : std::uint8_t {
   method_not_allowed,
   request_timeout,
   conflict,
+  effects_pending,
   place_lost,
   stale,
   body_too_large,
@@ -71,6 +72,7 @@ struct problem {
   bool close = false;
   /// The request's Idempotency-Key was looked up. Otherwise it may repeat one that was carried out, and its outcome is unknown.
   bool has_checked_key = false;
+  std::string members = {};  ///< further members of the body, as JSON without the braces
 };
 
 problem to_problem(const rejection& why);

@@ -90,7 +90,8 @@ json shared_schemas(time_format times) {
                              {"message", described(text, "The same text as `detail`.")},
                              {"traceId", trace_id},
                              {"outcome", described(text, "For a request that changes something: `not-done` is certain, `unknown` is not.")},
-                             {"field", described(text, "The invalid field, parameter or header.")}});
+                             {"field", described(text, "The invalid field, parameter or header.")},
+                             {"pending", described(list_of(schema_ref("pendingEffect")), "Of a barrier: the unfinished work.")}});
   problem["required"] = {"type", "status", "title", "detail", "instance", "timestamp", "error", "message", "path", "traceId"};
   const auto total = described(at_least(0), "Omitted if counting the matches would be slow.");
   return {{"problem", described(problem, "RFC 9457, plus the error fields of the original services.")},

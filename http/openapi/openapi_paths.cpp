@@ -6,6 +6,7 @@
 #include "core/base/telemetry/time_series.hpp"
 #include "core/messages/forgotten.hpp"
 #include "core/queries/backlog.hpp"
+#include "core/queries/barrier.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
@@ -620,6 +621,10 @@ void add_management(json& paths, const server_settings& settings) {
   add("post", node + "/add", "Return a drained node to service", nothing, {404, 409, 415});
   add("post", node + "/lead", "Transfer leadership to a node", nothing, {404, 409, 415});
   add("delete", "/actuator/groups/{name}", "Delete a consumer group that has no members", nothing, {404, 409});
+  add("get", "/actuator/barrier", "Wait until all acknowledged changes have had their effects",
+      done("All effects are complete.", "barrier"), {400, 409});
+  paths["/actuator/barrier"]["parameters"].push_back(
+      query("timeoutMs", with(between(1, barrier_timeout_ms_max), "default", barrier_timeout_ms_default), "The longest time to wait."));
   add("get", "/actuator/erasures", "Erasures of personal data", done("The newest comes first.", "erasures"), {});
   add("post", "/actuator/erasures", "Forget a person", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
       {415, 422}, "erasureRequest");

@@ -177,6 +177,12 @@ void add_waiting_schemas(json& all) {
       {{{"id", "from", "to", "message"}, text}, {"kind", one_of({"message", "call", "result", "webhook", "timer"})}, {"state", state}},
       {{{"dueAt", "since", "lastError"}, text}, tries});
   all["outbox"] = object({{"messages", several("waitingMessage")}, {"more", number}});
+  all["barrier"] = object({{"status", one_of({"complete"})}});
+  all["pendingEffect"] = object({{"kind", one_of({"message", "call", "notification", "timer", "commit decision", "view", "build",
+                                                  "view copy", "books", "reference data", "shard"})},
+                                 {"state", text},
+                                 {"blocked", described(boolean_schema, "It cannot finish until an operator acts.")}},
+                                {{{"name", "lastError"}, text}});
   all["deadLetter"] = object({{{"id", "aggregate", "attempts"}, number},
                               {{"context", "message", "error", "at", "traceId"}, text},
                               {"kind", one_of({"message", "request", "ask", "call", "result", "webhook"})},

@@ -41,6 +41,10 @@ class journal_follower {
   static std::uint64_t lag(std::uint64_t position, std::uint64_t end) noexcept {
     return end - std::min(end, std::max<std::uint64_t>(position, 1));
   }
+  /// Whether a follower of several journals has come to `ends` in each. Both are by shard. `positions` is empty before it has begun.
+  static bool has_reached(const std::vector<std::uint64_t>& positions, const std::vector<std::uint64_t>& ends) {
+    return std::ranges::equal(positions, ends, [](std::uint64_t position, std::uint64_t end) { return lag(position, end) == 0; });
+  }
 
   /// From now on, what is damaged is reported and skipped. By default, reading it throws storage_error (corrupt) or decode_error.
   void skip_damage(std::function<void(const std::exception&)> report) { report_damage_ = std::move(report); }

@@ -45,6 +45,11 @@ transport::transport(system_facade& facade, const actors::clock& time, std::uint
       systems_(settings_, {{.prefix = "", .facade = &facade, .webhooks = std::move(webhooks)}}),
       id_state_(seed) {
   systems_.handle_other_nodes([](const std::function<void()>& work) { work(); });
+  systems_.run_later_by([this](std::int64_t delay_ms, auto work) { delayed_.emplace(time_.steady_ms() + delay_ms, std::move(work)); });
+}
+
+void transport::run_due() {
+  while (!delayed_.empty() && delayed_.begin()->first <= time_.steady_ms()) delayed_.extract(delayed_.begin()).mapped()(time_.steady_ms());
 }
 
 transport::~transport() { close(); }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -42,6 +43,8 @@ class transport {
 
   /// Sends one complete request. The caller must step the node to execute it.
   exchange_ptr send(std::string_view bytes);
+  /// Runs what handlers have left for the present time, such as the next round of a barrier.
+  void run_due();
 
   bool confirms_reads = true;           ///< false: for a canary
   http::fair_shares* shares = nullptr;  ///< set: senders whose commands keep failing are refused
@@ -65,6 +68,7 @@ class transport {
   http::router systems_;
   std::uint64_t id_state_;  // of the generator for trace ids
   std::vector<exchange_ptr> open_;
+  std::multimap<std::int64_t, std::function<void(std::int64_t)>> delayed_;  // by the steady clock
   bool is_closed_ = false;
 };
 

@@ -232,6 +232,7 @@ class facade : public shard_facade {
   void take_settlement_step(const nlohmann::json&, settlement_handler done) override {
     done(result<nlohmann::json>(nlohmann::json{{"open", nlohmann::json::array()}, {"complete", true}}));
   }
+  void probe_barrier(const barrier_probe&, std::function<void(result<barrier_report>)> done) override { done(barrier_report{.end = 1}); }
   void forget(const std::vector<std::string>&, bool, erasure_handler done) override {
     done(result<nlohmann::json>(nlohmann::json::object()));
   }

@@ -106,6 +106,12 @@ TEST_CASE("kit: given a node, when it gets HTTP requests, then it answers as a s
   CHECK(node.request("POST", "/orders", R"({"buyer":"Ann","seats":[]})").status == 422);
 }
 
+TEST_CASE("kit: given a node with shards, when a barrier is requested, then it answers in virtual time") {
+  test_node node(declare(), {.shards = 3});
+  node.create(one_seat);
+  CHECK(node.request("GET", "/actuator/barrier").body == R"({"status":"complete"})");
+}
+
 TEST_CASE("kit: given a timer, when the node crashes and time passes, then it goes off at its millisecond") {
   test_node node(declare());
   const auto began = node.now();
