@@ -13,12 +13,20 @@ _pytest.runner._update_current_test_var = lambda item, when: None
 
 
 def pytest_addoption(parser):
-    parser.addoption("--layout", choices=["process", "cluster", "microservices"], default="process",
+    parser.addoption("--layout", choices=["process", "shards", "cluster", "microservices", "restarting"], default="process",
                      help="what a test's node is (tests/support/layouts.py); choose the tests with -m every_layout")
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "every_layout: the nightly run repeats it with a cluster with shards, and with microservices")
+    config.addinivalue_line("markers", "every_layout: a seed's scenario, or a behavior that depends on the layout; it is repeated with each --layout")
+    config.addinivalue_line("markers", "timed: it is about a deadline or a share of capacity, so it runs alone, with the timeouts of production")
+
+
+@pytest.fixture(autouse=True)
+def production_timeouts(request, monkeypatch):
+    """Applies to the nodes that a timed test starts. tests/support/crema.py has the timeouts of all other tests."""
+    if request.node.get_closest_marker("timed"):
+        monkeypatch.setenv("CREMA_TIMEOUT_FACTOR", "1")
 
 
 @pytest.fixture(scope="session")
@@ -27,13 +35,25 @@ def layout(request):
 
 
 def pytest_collection_modifyitems(config, items):
-    """Leaves out the nightly tests when test.sh asks for it. A manual run includes them."""
-    if not os.environ.get("CREMA_SKIP_NIGHTLY"):
+    """Under ctest, the timed tests have suites of their own, and test.sh may leave out the nightly tests. A manual run includes both."""
+    suite = os.environ.get("CREMA_SUITE")
+    if suite is None:
         return
-    patterns = [line for line in (config.rootpath / "tests" / "nightly.txt").read_text().splitlines() if line and not line.startswith("#")]
-    nightly = [item for item in items if any(re.search(p, f"{os.environ['CREMA_SUITE']} {item.nodeid}") for p in patterns)]
-    config.hook.pytest_deselected(items=nightly)
-    items[:] = [item for item in items if item not in nightly]
+    lines = (config.rootpath / "tests" / "nightly.txt").read_text().splitlines() if os.environ.get("CREMA_SKIP_NIGHTLY") else []
+    nightly = [re.compile(line) for line in lines if line and not line.startswith("#")]
+
+    def runs(item):
+        is_nightly = any(pattern.search(f"{suite} {item.nodeid}") for pattern in nightly)
+        return not is_nightly and bool(item.get_closest_marker("timed")) == suite.startswith("timed:")
+
+    config.hook.pytest_deselected(items=[item for item in items if not runs(item)])
+    items[:] = filter(runs, items)
+
+
+def pytest_sessionfinish(session, exitstatus):
+    """All timed tests of a folder may be nightly."""
+    if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and os.environ.get("CREMA_SUITE", "").startswith("timed:"):
+        session.exitstatus = pytest.ExitCode.OK
 
 
 @pytest.fixture

@@ -140,6 +140,7 @@ class flattener : public nlohmann::json_sax<nlohmann::json> {
 };
 
 constexpr std::string_view environment_prefix = "CREMA_";
+constexpr std::string_view timeout_factor_variable = "CREMA_TIMEOUT_FACTOR";
 constexpr std::string_view file_suffix = "File";
 constexpr std::size_t secret_bytes_max = 4096;
 constexpr std::size_t shown_bytes_max = 80;
@@ -248,6 +249,17 @@ class loader {
       put(*d, from_text(*d, value), value, origin);
   }
 
+  // For tests on a busy machine (config/README.md). A timeout that was changed is the subject of its test, and stays as it is.
+  void stretch_default_timeouts(const std::vector<std::pair<std::string, std::string>>& environment) {
+    const auto given = std::ranges::find(environment, timeout_factor_variable, &std::pair<std::string, std::string>::first);
+    if (given == environment.end() || !may_vary_constants_) return;
+    const auto factor = number_from<std::int64_t>(given->second).value_or(0);
+    if (factor < 1 || factor > 1000) throw config_error(given->first + " must be a number from 1 to 1000");
+    for (const auto& d : result_.declared().all())
+      if (factor > 1 && d.name.ends_with("TimeoutMs") && result_.get(d.name) == d.default_value)
+        result_.entries_[d.name] = {std::min(std::get<std::int64_t>(d.default_value) * factor, d.max), given->first};
+  }
+
   values finish() && {
     for (const auto& is_fine : result_.declared().checks())
       if (const auto fault = is_fine(result_)) throw config_error(result_.origin(fault->substr(0, fault->find(' '))) + ": " + *fault);
@@ -346,6 +358,7 @@ values load(const registry& declared, const sources& from) {
   if (!from.file.empty()) l.take_file(from.file);
   l.take_environment(from.environment);
   for (const auto& f : from.flags) l.take_text(f.name, f.value, f.origin);
+  l.stretch_default_timeouts(from.environment);
   return std::move(l).finish();
 }
 

@@ -277,6 +277,8 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
        "Set it to open a cluster on purpose, and remove it afterwards.");
   bind.require(check_allow_open);
   bind.constant(s.peer_connections.silence_max, "cluster.peerTimeoutMs");
+  bind.constant(s.query_time_limit, "cluster.queryTimeoutMs");
+  bind.constant(s.fitness.slow_sync, "cluster.syncTimeoutMs");
 }
 
 void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead_settings& s) {

@@ -28,10 +28,12 @@ add_dependencies(default_tests crema ${default_binaries})
 
 crema_precompile(test_headers OPTIONS -O0 HEADERS <catch2/catch.hpp>)
 
+set(suite_timeout_s 5400)  # only a hang reaches it, even on a busy machine
+
 # crema_nightly(NAME COMMAND…): a test that only --soak runs.
 function(crema_nightly name)
   add_test(NAME ${name} COMMAND ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS nightly TIMEOUT 5400)  # the longest needs a processor for 15 minutes, and shares it
+  set_tests_properties(${name} PROPERTIES LABELS nightly TIMEOUT ${suite_timeout_s})
 endfunction()
 
 function(crema_test_binary target folder links)
@@ -192,10 +194,10 @@ add_test(NAME "mutants: each patch applies" COMMAND /usr/bin/python3 -B ${CMAKE_
 set_tests_properties("layering: every include is allowed" "links: every file that is named exists" "mutants: each patch applies" PROPERTIES LABELS default)
 
 # Tests of the real binary over HTTP, with kills and restarts. pytest finds it in CREMA_BIN. name: the folder, "tools" or "tools:hotel".
-# These suites mostly wait, so they start first and run in parallel with all other tests. A busy machine may take three times as long.
-# A test that exceeds the time for its whole suite has hung: it fails with the stacks of all threads, and the suite continues.
+# These suites mostly wait, so they start first and run in parallel with all other tests. The longest start first.
+# A test that takes 10 minutes more than its whole suite should has hung: it fails with the stacks of all threads, and the suite continues.
 function(crema_pytest name expected_s)
-  math(EXPR timeout_s "3 * ${expected_s}")
+  math(EXPR test_timeout_s "${expected_s} + 600")
   string(REGEX REPLACE ":.*" "" folder ${name})
   cmake_parse_arguments(arg "NIGHTLY" "" "ONLY;EXCEPT" ${ARGN})  # files or tests, relative to the repository
   if(NOT arg_ONLY)
@@ -204,8 +206,8 @@ function(crema_pytest name expected_s)
   list(TRANSFORM arg_ONLY PREPEND ${CMAKE_SOURCE_DIR}/)
   list(TRANSFORM arg_EXCEPT PREPEND --deselect=)
   add_test(NAME ${name} COMMAND /usr/bin/python3 -m pytest -q ${arg_ONLY} ${arg_UNPARSED_ARGUMENTS} ${arg_EXCEPT})
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;CREMA_SUITE=${name};PYTHONDONTWRITEBYTECODE=1;PYTEST_TIMEOUT=${expected_s}"
-                       TIMEOUT ${timeout_s} COST ${expected_s})
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "CREMA_BIN=$<TARGET_FILE:crema>;CREMA_SUITE=${name};PYTHONDONTWRITEBYTECODE=1;PYTEST_TIMEOUT=${test_timeout_s}"
+                       TIMEOUT ${suite_timeout_s} COST ${expected_s})
   if(arg_NIGHTLY)
     set_tests_properties(${name} PROPERTIES LABELS nightly)
   endif()
@@ -231,14 +233,14 @@ set_tests_properties(contract:api contract:operations drills:cluster crash:node 
 crema_pytest(scripts 60)
 crema_pytest(bench 60)
 file(GLOB contracts CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_contract.py)
-# The whole contract runs in three layouts: one process, a cluster with shards, and microservices.
 crema_pytest(contract 1000 ${contracts} EXCEPT ${default_api} ${default_operations})
-crema_pytest(contract:cluster 900 ${contracts} --cluster steady --shards 3)
-crema_pytest(contract:microservices 900 ${contracts} --microservices)
-# Each other layout has a short test, and the simulation.
-crema_pytest(contract:restarting 300 --cluster restarting ONLY tests/contract/test_idempotency.py)
-crema_pytest(contract:standalone-shards 100 --shards 3 ONLY tests/contract/test_resources.py tests/contract/test_events.py)
-crema_pytest(contract:replicas 200 --cluster steady --shards 3 --replicas 2 ONLY tests/contract/test_resources.py tests/contract/test_finders.py)
+# The whole contract runs in one process. The other layouts repeat the seeds' scenarios, and what depends on the layout.
+crema_pytest(layouts:shards 200 ${contracts} --layout=shards -m every_layout ONLY tests/contract)
+foreach(layout cluster microservices)
+  crema_pytest(layouts:${layout} 1200 ${contracts} --layout=${layout} -m every_layout
+               ONLY tests/contract examples/cafe/tests examples/scanner/tests examples/subscriptions/tests modules/postgresql/tests)
+endforeach()
+crema_pytest(layouts:restarting 300 --layout=restarting -m every_layout ONLY tests/contract/test_idempotency.py)
 crema_pytest(drills 900 EXCEPT ${default_drills})
 crema_pytest(containers 1200)  # the first test builds all images, which begins with up to 900 s for Debian
 crema_pytest(packages 600)
@@ -268,13 +270,8 @@ crema_pytest(crash:everyday 300 --rounds 4 EXCEPT ${default_crash})
 crema_pytest(payments 300)
 crema_pytest(subscriptions 120 ONLY examples/subscriptions/tests)
 crema_pytest(scanner 120 ONLY examples/scanner/tests)
-crema_pytest(cafe 600 -k "not _pages.py" ONLY examples/cafe/tests)
+crema_pytest(cafe 600 -k "not _pages.py and not test_proof" ONLY examples/cafe/tests)
 crema_pytest(cafe:proof 2700 NIGHTLY --orders 10000 ONLY examples/cafe/tests/test_proof.py)
-# The examples, and the features that cut across contexts. Their own suites run the same tests with one process.
-foreach(layout cluster microservices)
-  crema_pytest(layouts:${layout} 1200 NIGHTLY --layout=${layout} -m every_layout
-               ONLY tests/contract examples/cafe/tests examples/scanner/tests examples/subscriptions/tests modules/postgresql/tests)
-endforeach()
 # The web UI: browser tests of all pages. web:console also checks the types and the style, and runs the unit tests.
 if(CREMA_WEB)
   file(GLOB pages_of_systems CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/behaviors/*/tests/test_*_pages.py)
@@ -308,6 +305,23 @@ crema_pytest(readme 300)
 crema_pytest(library:everyday 60 -m "not builds and not long")
 crema_pytest(library 1100 -m builds EXCEPT tests/library/test_own_pages.py tests/library/test_cafe.py)
 crema_pytest(library:subproject 1800 NIGHTLY -m long)  # each test compiles Crema without a cache, on shared processors
+
+# The tests with the marker `timed` are about a deadline or a share of capacity. The suites above leave them out (conftest.py), and those of
+# each folder run while no other test does.
+file(GLOB python_tests RELATIVE ${CMAKE_SOURCE_DIR} ${CMAKE_SOURCE_DIR}/tests/*/test_*.py ${CMAKE_SOURCE_DIR}/*/*/tests/test_*.py)
+foreach(file ${python_tests})
+  file(STRINGS ${CMAKE_SOURCE_DIR}/${file} markers REGEX "mark\\.timed")
+  if(markers AND NOT file MATCHES ^build/)
+    get_filename_component(folder ${file} DIRECTORY)
+    list(APPEND timed_folders ${folder})
+    list(APPEND timed_files_in_${folder} ${file})
+  endif()
+endforeach()
+list(REMOVE_DUPLICATES timed_folders)
+foreach(folder ${timed_folders})
+  crema_pytest(timed:${folder} 1 ONLY ${timed_files_in_${folder}})
+  set_tests_properties(timed:${folder} PROPERTIES RUN_SERIAL TRUE)
+endforeach()
 
 if(CREMA_SANITIZE MATCHES fuzzer)
   add_subdirectory(fuzz)

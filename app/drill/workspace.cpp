@@ -37,7 +37,8 @@ std::vector<char*> environment_without_settings() {
   std::vector<char*> kept{vary_constants.data()};
   for (char** entry = environ; *entry != nullptr; ++entry)
     if (const std::string_view text = *entry;
-        !text.starts_with("CREMA_") && !text.starts_with("OTEL_") && !text.starts_with("NOTIFY_SOCKET="))
+        text.starts_with("CREMA_TIMEOUT_FACTOR=") ||
+        (!text.starts_with("CREMA_") && !text.starts_with("OTEL_") && !text.starts_with("NOTIFY_SOCKET=")))
       kept.push_back(*entry);
   kept.push_back(nullptr);
   return kept;

@@ -37,7 +37,7 @@ def sharded_cluster(bench, count, binary, shards=None, settings_of_node=dict):
     """A cluster of `count` nodes, with three replicas per shard. By default, it has as many shards as nodes."""
     settings, names = {**bench.settings, "cluster.shards": shards or count, "cluster.replicas": 3}, [f"n{i + 1}" for i in range(count)]
     with started(bench, lambda directory: Cluster(directory, settings=settings, names=names), binary, settings_of_node) as cluster:
-        crema.wait_until(lambda: spread(cluster), 60, "the leaders are balanced", pause_s=0.2)
+        crema.wait_until(lambda: spread(cluster), "the leaders are balanced", pause_s=0.2)
         yield cluster
 
 

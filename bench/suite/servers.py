@@ -4,7 +4,6 @@ import contextlib
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
 import time
 
@@ -20,11 +19,6 @@ def disk_flushes(path):
     """So far, of the whole disk."""
     disk = path.stat().st_dev
     return int(pathlib.Path(f"/sys/dev/block/{os.major(disk)}:{os.minor(disk)}/stat").read_text().split()[15])
-
-
-def listens(port):
-    with socket.socket() as s:
-        return s.connect_ex(("127.0.0.1", port)) == 0
 
 
 @contextlib.contextmanager
@@ -43,7 +37,7 @@ def bare_server(bench):
     port = crema.free_port()
     process = subprocess.Popen([bench.binary("bare_server"), str(port)])
     try:
-        crema.wait_until(lambda: listens(port), what="the bare server")
+        crema.await_listener(port)
         yield port
     finally:
         process.terminate()

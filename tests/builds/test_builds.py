@@ -9,12 +9,13 @@ import subprocess
 import pytest
 
 from cluster import Cluster, answered
-from crema import BINARY, Node, wait_until
+from crema import BINARY, DEADLINE_S, Node, barrier
 from erasure import unpack
 from postgresql import PROGRAMS, Database
 
 PROGRAM = BINARY.parent / "tests" / "box_office"
 SUM = "/sales/search/sumByBuyer?buyer=ann"
+COPIED_SUM = "SELECT sum(price) FROM boxoffice.sales"
 READS = ["/sales", "/sales?sort=price", "/sales/1", "/sales/2", "/sales/search/findByBuyer?buyer=ann", SUM]
 BUYERS = [f"buyer{n}" for n in range(8)]  # in both of two shards
 STEPS = {"runtime.buildStepSize": 2}
@@ -31,7 +32,8 @@ def upgrade(node, edition):
 
 
 def run(*arguments, edition="", code=0):
-    done = subprocess.run([PROGRAM, *map(str, arguments)], capture_output=True, text=True, timeout=60, env={**os.environ, "BOX_OFFICE": edition})
+    done = subprocess.run([PROGRAM, *map(str, arguments)], capture_output=True, text=True, timeout=DEADLINE_S,
+                          env={**os.environ, "BOX_OFFICE": edition})
     assert done.returncode == code, done.stdout + done.stderr
     return done.stdout + (done.stderr if code else "")
 
@@ -42,12 +44,17 @@ def order(node, price, buyer="ann", times=1):
         assert answered(lambda: node.post("/orders", json={"buyer": buyer, "price": price}, headers=key)).status_code == 201
 
 
-def await_revenue(node, expected):
-    wait_until(lambda: (a := node.get(SUM)).ok and a.json()[0]["price"] == expected, 60, f"a revenue of {expected}")
+def revenue(node):
+    barrier(node)
+    return answered(lambda: node.get(SUM)).json()[0]["price"]
 
 
-def await_failed_build(node, path):
-    return wait_until(lambda: [a] if "step failed" in (a := node.get(path)).text else None, 60, f"the refusal of {path}")[0]
+def refusal_of_failed_build(node, path):
+    """The barrier returns once the build has failed, because the view is then blocked."""
+    assert barrier(node, may_be_blocked=True)
+    refused = node.get(path)
+    assert "step failed" in refused.text
+    return refused
 
 
 @pytest.fixture
@@ -63,7 +70,7 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
     order(node, 2500, times=10)
     upgrade(node, "sales,finder,throws")
     for path in READS:
-        refused = await_failed_build(node, path)
+        refused = refusal_of_failed_build(node, path)
         assert (refused.status_code, refused.headers["Retry-After"], refused.json()["type"]) == (503, "1", "/problems/being-built")
         assert "/sales is incomplete: 50 % (10 of 20 journal offsets)" in refused.json()["detail"]
         if path not in ("/sales/1", "/sales/2"):
@@ -75,20 +82,21 @@ def test_a_view_says_that_it_is_being_built_and_then_has_all_history(node, tmp_p
     assert "this price is not expected" in node.tail(200)
     assert len(answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["_embedded"]["orders"]) == 10
     order(node, 2500)
-    wait_until(lambda: node.get("/tickets/21").ok, what="the other view")
+    barrier(node, may_be_blocked=True)
+    assert node.get("/tickets/21").ok
 
     run("backup", tmp_path / "backup", "--url", node.base)
     assert "FAULT: /sales is incomplete" in run("verify", "--data", tmp_path / "backup", code=1, edition="sales,finder")
     node.kill9()
     choose(node, "sales,finder").start()
-    await_revenue(node, 27_500)
+    assert revenue(node) == 27_500
     assert "builds" not in node.get("/actuator/health").json()["components"]
     node.stop()
     assert "note:" not in run("verify", "--data", node.data, edition="sales,finder")
 
     node.data = unpack(tmp_path / "backup", tmp_path / "unpacked")
     node.start()
-    await_revenue(node, 27_500)
+    assert revenue(node) == 27_500
 
 
 def test_a_raised_version_rebuilds_the_copy_in_postgresql(node):
@@ -96,19 +104,15 @@ def test_a_raised_version_rebuilds_the_copy_in_postgresql(node):
         pytest.skip("Debian's package postgresql is not installed.")
     database = Database()
     try:
-        def await_copy(expected):
-            def has_it():
-                is_published = database.ask("SELECT 1 AS is_there FROM pg_views WHERE viewname = 'sales'")
-                return is_published and database.ask("SELECT sum(price) FROM boxoffice.sales") == [{"sum": expected}]
-            wait_until(has_it, 30, f"a copy with {expected}")
         node.settings["postgresql.url"] = database.url
         node.start()
         order(node, 2500, times=11)
         upgrade(node, "sales")
-        await_copy(27_500)
+        assert revenue(node) == 27_500
+        assert database.ask(COPIED_SUM) == [{"sum": 27_500}]
         upgrade(node, "sales,fee")
-        await_copy(28_600)
-        await_revenue(node, 28_600)
+        assert revenue(node) == 28_600
+        assert database.ask(COPIED_SUM) == [{"sum": 28_600}]
     finally:
         database.end()
 
@@ -127,12 +131,11 @@ def test_totals_are_whole_on_every_node_and_in_postgresql_while_another_view_fai
             order(nodes[0], 2500, buyer)
         whole = {"price": 2500, "total": 8, "income": {"amount": 20_000, "currency": "EUR"}}
         for node in nodes:
-            await_failed_build(node, "/sales")
-            wait_until(lambda: node.get("/tiers/2500").json().items() >= whole.items(), what="the whole row")
+            refusal_of_failed_build(node, "/sales")
+            assert answered(lambda: node.get("/tiers/2500")).json().items() >= whole.items()
             assert [row["total"] for row in answered(lambda: node.get("/tiers?total[gt]=7")).json()["_embedded"]["tiers"]] == [8]
 
-        wait_until(lambda: database.ask("SELECT 1 AS is_there FROM pg_views WHERE viewname = 'tiers'"), 30, "the copy")
-        wait_until(lambda: database.ask("SELECT price, total, income FROM boxoffice.tiers") == [whole], 30, "the copied row")
+        assert database.ask("SELECT price, total, income FROM boxoffice.tiers") == [whole]
         with pytest.raises(AssertionError, match="the view sales is incomplete"):
             database.ask("SELECT count(*) FROM boxoffice.sales")
 
@@ -141,7 +144,8 @@ def test_totals_are_whole_on_every_node_and_in_postgresql_while_another_view_fai
         for node in nodes:
             choose(node, "sales,tiers")
         cluster.start()
-        wait_until(lambda: not database.ask("SELECT shard FROM boxoffice.copies WHERE incomplete <> '[]'"), 30, "the mended copy")
+        barrier(nodes[0])
+        assert not database.ask("SELECT shard FROM boxoffice.copies WHERE incomplete <> '[]'")
         assert database.ask("SELECT (SELECT count(*) FROM boxoffice.sales), total FROM boxoffice.tiers") == [{"count": 8, "total": 8}]
 
 
@@ -160,7 +164,7 @@ def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_end
         cluster.wait_for_members(cluster.nodes)
         for node in nodes:  # two of them lack one shard
             for path in READS:
-                assert await_failed_build(node, path).json()["type"] == "/problems/being-built"
+                assert refusal_of_failed_build(node, path).json()["type"] == "/problems/being-built"
         office = answered(lambda: nodes[0].get("/actuator/contexts")).json()[1]
         assert [(b["name"], b["state"]) for b in office["builds"]] == [("sales", "failed")]
 
@@ -169,6 +173,6 @@ def test_a_build_goes_on_under_other_leaders_and_every_node_refuses_until_it_end
             choose(node, "sales,finder").start()
             order(node, 2500)
         for node in nodes:
-            await_revenue(node, 43 * 2500)
+            assert revenue(node) == 43 * 2500
             assert answered(lambda: node.get("/sales/2")).ok and answered(lambda: node.get("/sales/3")).ok
             assert answered(lambda: node.get("/orders/search/findBy?price=2500")).json()["page"]["totalElements"] == 43 + len(BUYERS)

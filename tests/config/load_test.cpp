@@ -237,6 +237,18 @@ TEST_CASE("settings: only a test can change a constant, and explain lists it onl
   CHECK_THAT(explain_text(load(sample_settings(), from)), Contains("runtime.mailboxMax = 7"));
 }
 
+TEST_CASE("settings: only a test can stretch the timeouts, and a timeout that was changed stays") {
+  sources from{{}, {{"CREMA_TIMEOUT_FACTOR", "100"}}, {{"runtime.requestTimeoutMs", "300", "--set"}}};
+  CHECK(load(sample_settings(), from).get_int("runtime.askTimeoutMs") == 2000);
+  from.environment.emplace_back("CREMA_VARY_CONSTANTS", "yes");
+  const auto v = load(sample_settings(), from);
+  CHECK(v.get_int("runtime.askTimeoutMs") == 200'000);
+  CHECK(v.get_int("payment.bulkhead.callTimeoutMs") == 60'000);  // its upper bound
+  CHECK(v.get_int("runtime.requestTimeoutMs") == 300);
+  from.environment.front().second = "0";
+  CHECK(fault(from) == "CREMA_TIMEOUT_FACTOR must be a number from 1 to 1000");
+}
+
 TEST_CASE("settings: OpenTelemetry's variables are weaker than file, environment and flags, and stronger than the default") {
   const scratch s;
   sources from;

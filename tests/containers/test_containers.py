@@ -15,7 +15,7 @@ import yaml
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 from containers import Podman  # noqa: E402
-from crema import REPOSITORY, free_port, is_privileged, order_body, run, wait_until  # noqa: E402
+from crema import DEADLINE_S, REPOSITORY, free_port, is_privileged, order_body, run, wait_until  # noqa: E402
 
 HAPROXY = """FROM debian:bookworm-slim
 RUN apt-get update && apt-get install -y --no-install-recommends haproxy
@@ -59,13 +59,16 @@ class Containers(Podman):
     def size_mb(self, image):
         return int(self.run("podman", "image", "inspect", "--format", "{{.Size}}", image)) / 1e6
 
-    def is_well(self, name):
-        return self.attempt("podman", "exec", f"crema-test_{name}_1", "crema", "health").returncode == 0
+    def await_health(self, *names):
+        def is_well(name):
+            return self.attempt("podman", "exec", f"crema-test_{name}_1", "crema", "health").returncode == 0
+
+        wait_until(lambda: all(map(is_well, names)), f"the health of {names}", pause_s=0.5)
 
     def numbers(self, expression):
         """Prometheus's result, by instance."""
         try:
-            answer = requests.get(f"http://127.0.0.1:{self.prometheus_port}/api/v1/query", params={"query": expression}, timeout=10)
+            answer = requests.get(f"http://127.0.0.1:{self.prometheus_port}/api/v1/query", params={"query": expression}, timeout=DEADLINE_S)
             return answer.ok and {one["metric"]["instance"]: one["value"][1] for one in answer.json()["data"]["result"]}
         except requests.ConnectionError:
             return None
@@ -105,10 +108,10 @@ def test_each_profile_stands_alone():
 def test_prometheus_finds_a_node_that_stands_alone(containers):
     containers.up("crema", "prometheus")
     try:
-        wait_until(lambda: containers.is_well("crema"), 30, "the node")
-        assert requests.post(f"http://127.0.0.1:{containers.port}/orders", json=order_body("01012345678"), timeout=10).status_code == 201
+        containers.await_health("crema")
+        assert requests.post(f"http://127.0.0.1:{containers.port}/orders", json=order_body("01012345678"), timeout=DEADLINE_S).status_code == 201
         placed = 'crema_http_requests_total{route="/orders", status="201"}'
-        assert wait_until(lambda: containers.numbers(placed), 30, "Prometheus has asked the node") == {"crema": "1"}
+        assert wait_until(lambda: containers.numbers(placed), "Prometheus has asked the node") == {"crema": "1"}
     finally:
         for name in ("crema", "prometheus"):
             print(containers.attempt("podman", "logs", "--tail", "20", f"crema-test_{name}_1").stderr)
@@ -118,7 +121,7 @@ def test_prometheus_finds_a_node_that_stands_alone(containers):
 def test_a_backup_can_be_taken_out_of_a_container(containers):
     containers.up("crema")
     try:
-        wait_until(lambda: containers.is_well("crema"), 30, "the node")
+        containers.await_health("crema")
         containers.run("podman", "exec", "crema-test_crema_1", "crema", "backup", "/data/backup")
         containers.run("podman", "cp", "crema-test_crema_1:/data/backup", "backup")
         assert "clean: " in run("verify", "--data", containers.directory / "backup").stdout
@@ -131,10 +134,10 @@ def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
     names = [name for name, service in SERVICES.items() if service["profiles"] == ["services"]]
 
     def place():
-        return requests.post(f"{base}/orders", json=order_body("01012345678"), timeout=10)
+        return requests.post(f"{base}/orders", json=order_body("01012345678"), timeout=DEADLINE_S)
 
     def drinks():
-        answer = requests.get(f"{base}/drinks", timeout=10)
+        answer = requests.get(f"{base}/drinks", timeout=DEADLINE_S)
         return answer.json()["page"]["totalElements"] if answer.ok else answer.text
 
     def crema(*arguments):
@@ -142,21 +145,20 @@ def test_orders_go_on_while_the_container_of_a_microservice_is_dead(containers):
 
     containers.up(*names, "jaeger", "prometheus")
     try:
-        wait_until(lambda: all(map(containers.is_well, names)), 90, "all containers", pause_s=0.5)
+        containers.await_health(*names)
         placed = {one["name"]: one["nodes"] for one in json.loads(crema("cluster", "status", "--json"))["microservices"]}
         assert placed == {name: [name] for name in ("order", "payment", "sale", "drink", "customercenter")}
 
         crema("fault", "add", "payment", "--kind", "crash", "--count", "1")
         assert place().status_code == 201
-        wait_until(lambda: "an injected fault fired" in containers.attempt("podman", "logs", "crema-test_payment_1").stderr, 20, "the crash", pause_s=0.5)
-        wait_until(lambda: set(containers.numbers('crema_spans_exported_total{job="crema"} > 0') or ()) == set(names), 60,
-                   "Prometheus knows that each process has exported spans", pause_s=0.5)
+        wait_until(lambda: "an injected fault fired" in containers.attempt("podman", "logs", "crema-test_payment_1").stderr, "the crash", pause_s=0.5)
+        wait_until(lambda: set(containers.numbers('crema_spans_exported_total{job="crema"} > 0') or ()) == set(names), "Prometheus knows that each process has exported spans", pause_s=0.5)
 
         containers.run("podman", "kill", "crema-test_drink_1")
         assert place().status_code == 201
-        wait_until(lambda: "The microservice 'drink' is unavailable" in str(drinks()), 30, "the refusal names the microservice")
+        wait_until(lambda: "The microservice 'drink' is unavailable" in str(drinks()), "the refusal names the microservice")
         containers.run("podman", "start", "crema-test_drink_1")
-        wait_until(lambda: drinks() == 2, 60, "both drinks")
+        wait_until(lambda: drinks() == 2, "both drinks")
     finally:
         for name in (*names, "certificates", "jaeger", "prometheus"):
             print(containers.attempt("podman", "logs", "--tail", "20", f"crema-test_{name}_1").stderr)
@@ -170,10 +172,13 @@ def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
     def place(key):
         """Returns the order's number after a 201 response, otherwise None."""
         try:
-            answer = requests.post(f"{base}/orders", json=order_body("01012345678"), headers={"Idempotency-Key": key}, timeout=10)
+            answer = requests.post(f"{base}/orders", json=order_body("01012345678"), headers={"Idempotency-Key": key}, timeout=DEADLINE_S)
             return answer.headers["Location"].rsplit("/", 1)[1] if answer.status_code == 201 else None
         except requests.RequestException:
             return None
+
+    def await_order(key):
+        return wait_until(lambda: place(key), f"the {key} order")
 
     def leaders():
         status = containers.attempt("podman", "exec", "crema-test_n2_1", "crema", "cluster", "status", "--json").stdout
@@ -181,14 +186,14 @@ def test_three_nodes_behind_one_address_survive_the_loss_of_one(containers):
 
     containers.up("haproxy")
     try:
-        first = wait_until(lambda: place("first"), 60, "an order through HAProxy")
-        spread = wait_until(lambda: set(now := leaders()) == {"n1", "n2", "n3"} and now, 60, "each node leads a shard", pause_s=0.5)
+        first = await_order("first")
+        spread = wait_until(lambda: set(now := leaders()) == {"n1", "n2", "n3"} and now, "each node leads a shard", pause_s=0.5)
         leader = spread[int(first) % len(spread)]
         containers.run("podman", "kill", f"crema-test_{leader}_1")
-        assert int(wait_until(lambda: place("second"), 20, "an order after the loss")) == int(first) + len(spread)
-        assert wait_until(lambda: place("first"), 20, "the first order, repeated") == first
+        assert int(await_order("second")) == int(first) + len(spread)
+        assert await_order("first") == first
         containers.run("podman", "start", f"crema-test_{leader}_1")
-        wait_until(lambda: containers.is_well(leader), 30, f"{leader} is back")
+        containers.await_health(leader)
         containers.run("podman", "stop", "-t", "30", f"crema-test_{leader}_1")
         assert containers.run("podman", "inspect", "--format", "{{.State.ExitCode}}", f"crema-test_{leader}_1").strip() == "0"
     finally:

@@ -2,10 +2,10 @@
 
 import base64
 import contextlib
+import functools
 import http.server
 import json
 import re
-import signal
 import subprocess
 import sys
 import threading
@@ -14,7 +14,7 @@ import time
 import pytest
 import requests
 
-from crema import ANSWER_DEADLINE_S, BINARY, REPOSITORY, drink_of, free_port, id_of, order_body, run, run_ok, total, wait_until
+from crema import BINARY, DEADLINE_S, REPOSITORY, await_log, await_text, barrier, free_port, id_of, order_body, run, run_ok, total, wait_until
 from people import make_token
 from restarts import SOCKET_PARENT
 from samples import SYSTEMS as SAMPLES
@@ -31,7 +31,7 @@ class Caller:
         self.node, self.headers = node, {"Authorization": f"Bearer {token}"} if token else {}
 
     def request(self, method, path, **options):
-        return requests.request(method, self.node.base + path, headers={**self.headers, **options.pop("headers", {})}, timeout=ANSWER_DEADLINE_S,
+        return requests.request(method, self.node.base + path, headers={**self.headers, **options.pop("headers", {})}, timeout=DEADLINE_S,
                                 **options)
 
     def get(self, path, **options):
@@ -44,6 +44,10 @@ class Caller:
         return self.request("PATCH", path, **options)
 
 
+def barrier_as_operator(node, token):
+    barrier(node, headers=Caller(node, token("operator")).headers)
+
+
 def test_a_customer_has_what_is_hers_and_learns_of_nothing_else(serve, token):
     node = serve()
     mine, other = (Caller(node, token("customer", phoneNumber=phone)) for phone in (MINE, OTHERS))
@@ -53,7 +57,8 @@ def test_a_customer_has_what_is_hers_and_learns_of_nothing_else(serve, token):
     path = placed.headers["Location"].removeprefix(node.base)
     assert mine.get(path).status_code == 200
     assert mine.get(f"/orders/search/findByPhoneNumber?phoneNumber={MINE}").json()["_embedded"]["orders"]
-    wait_until(lambda: mine.get(f"/mypages/search/findByPhoneNumber?phoneNumber={MINE}").json(), what="her page")
+    barrier_as_operator(node, token)
+    assert mine.get(f"/mypages/search/findByPhoneNumber?phoneNumber={MINE}").json()
 
     # To another user, the owner's resources are indistinguishable from resources that do not exist.
     missing = path.replace("/1", "/999")
@@ -79,9 +84,10 @@ def test_a_customer_sees_her_sums_and_their_ledger(serve, token):
     node = serve()
     mine, other = (Caller(node, token("customer", phoneNumber=phone)) for phone in (MINE, OTHERS))
     assert mine.post("/orders", json=order_body(MINE)).status_code == 201
+    barrier_as_operator(node, token)
     for path in ("salePages/search/findByPhoneNumber?", f"sales/search/findByPhoneNumberAndYyyymm?yyyymm={time.strftime('%Y%m', time.gmtime())}&"):
         collection = path.split("/")[0]
-        seen = wait_until(lambda: mine.get(f"/{path}phoneNumber={MINE}").json()["_embedded"][collection], what=f"her {collection}")
+        seen = mine.get(f"/{path}phoneNumber={MINE}").json()["_embedded"][collection]
         assert [row["sumAmt"] for row in seen] == [order_body(MINE)["amt"]]
         assert other.get(f"/{path}phoneNumber={MINE}").status_code == 403
 
@@ -147,7 +153,8 @@ def test_what_everybody_sees_does_not_tell_who_used_it(serve, token):
     assert customer.get(food).status_code == manager.get(food + "/trace").status_code == 200
     buyer = id_of(manager.post("/customers", json={"name": "Kim"}).headers["Location"])
     assert manager.post("/orders", json={"qty": 1, "foodcaltalogid": id_of(food), "customerid": buyer}).status_code == 201
-    wait_until(lambda: "order/1" in manager.get(food + "/trace").text, what="the order in the trace")
+    barrier_as_operator(node, token)
+    assert "order/1" in manager.get(food + "/trace").text
     seen = customer.get(food + "/trace")
     assert "order" in seen.json()["hiddenContexts"] and len(set(re.findall(r'"aggregate":"(.*?)"', seen.text))) == 1
 
@@ -155,7 +162,8 @@ def test_what_everybody_sees_does_not_tell_who_used_it(serve, token):
 def test_a_trace_has_the_steps_that_its_reader_may_read(serve, token):
     node = serve()
     manager = Caller(node, token("manager"))
-    drink_of(manager, id_of(manager.post("/orders", json=order_body(MINE)).headers["Location"]))
+    assert manager.post("/orders", json=order_body(MINE)).status_code == 201
+    barrier_as_operator(node, token)
     seen = Caller(node, token("barista")).get("/drinks/1/trace")
     assert "payment" in seen.json()["hiddenContexts"] and "drink/1" in str(seen.json()["steps"])
     assert "payment/1" not in seen.text and "PaymentApproved" not in seen.text
@@ -172,9 +180,9 @@ def test_a_barista_makes_drinks_and_nothing_else(serve, token):
     node = serve()
     barista, manager = Caller(node, token("barista")), Caller(node, token("manager"))
     order_id = int(manager.post("/orders", json=order_body()).headers["Location"].rsplit("/", 1)[1])
-    drink = drink_of(manager, order_id)
+    barrier_as_operator(node, token)
     assert barista.get("/drinks").status_code == 200
-    assert barista.patch(f"/drinks/{drink}", json={"status": "Receipted"}).status_code == 200
+    assert barista.patch(f"/drinks/{order_id}", json={"status": "Receipted"}).status_code == 200
     assert barista.patch(f"/orders/{order_id}", json={"status": "OrderCanceled"}).status_code == 403
     assert barista.get("/payments").status_code == 403 and barista.get(f"/payments/{order_id}").status_code == 404
     assert barista.get("/events?context=drink").status_code == 200 and barista.get("/events?context=payment").status_code == 403
@@ -265,12 +273,13 @@ def changes_of(item, words):
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
     """Every role against every change of every row: without claims, with another user's claims, and with the owner's."""
+    token = functools.cache(token)  # each call starts a process
     node = serve(system, **SAMPLES[system].settings)
     manager = Caller(node, token("manager"))
     for method, path, body in SAMPLES[system].requests:
-        wait_until(lambda: manager.request(method, path, json=body).ok, what=f"{method} {path}")
+        assert manager.request(method, path, json=body).ok, (method, path)
+        barrier_as_operator(node, token)
     operator = Caller(node, token("operator"))
-    wait_until(lambda: not any(c["outbox"] for c in operator.get("/actuator/contexts").json()), what="nothing is under way")
     permissions = operator.get("/actuator/permissions").json()["collections"]
     paths = manager.get("/openapi.json").json()["paths"]
     tried = 0
@@ -278,7 +287,7 @@ def test_each_change_by_number_is_for_whom_it_is_granted(serve, token, system):
         words = {what for grant in grants for what in grant["may"]}
         if not (changes := list(changes_of(paths.get(f"/{collection}/{{id}}", {}), words))):
             continue
-        wait_until(lambda: manager.get(f"/{collection}/1").ok, what=f"a row in /{collection}")
+        assert manager.get(f"/{collection}/1").ok
         row = {name: value for name, value in manager.get(f"/{collection}/1").json().items() if name != "_links"}
         own = {grant["own"]: 1 for grant in grants if "own" in grant}  # for a hidden field, use the row's number
         own.update({name: row[name] for name in own if name in row})
@@ -304,7 +313,7 @@ def test_only_managers_and_operators_have_a_customer_forgotten_and_staff_stay_na
     for role, status in (("customer", 403), ("barista", 403), ("manager", 202), ("operator", 202)):
         assert Caller(node, token(role)).post("/actuator/erasures", json={"subjects": ["phoneNumber=01098765432"]}).status_code == status
     assert Caller(node).get("/actuator/erasures").status_code == 401
-    wait_until(lambda: "ingeborg" not in manager.get("/events").text, 30, "the erasure")
+    wait_until(lambda: "ingeborg" not in manager.get("/events").text, "the erasure")
     assert "the-boss" in manager.get("/events").text
 
 
@@ -369,7 +378,7 @@ def test_tokens_of_others_tools_count(make_node, tmp_path, algorithm):
         public = {"kty": "RSA", "n": part(bytes.fromhex(modulus)), "e": "AQAB"}
     (tmp_path / "keys.json").write_text(json.dumps({"keys": [{**public, "kid": "a", "use": "sig"}]}))
     node = make_node({"security.keysFile": tmp_path / "keys.json"})
-    text = f"{part({'alg': algorithm, 'kid': 'a'})}.{part({'iss': 'crema', 'aud': ['x', 'crema'], 'exp': time.time() + 60, 'roles': 'manager'})}"
+    text = f"{part({'alg': algorithm, 'kid': 'a'})}.{part({'iss': 'crema', 'aud': ['x', 'crema'], 'exp': time.time() + 3600, 'roles': 'manager'})}"
     (tmp_path / "text").write_text(text)
     if algorithm == "EdDSA":
         signature = openssl("pkeyutl", "-sign", "-rawin", "-inkey", key, "-in", tmp_path / "text")
@@ -421,12 +430,11 @@ def test_keys_are_fetched_from_the_issuer(make_node, token, tmp_path):
         node = make_node({"security.keysUrl": f"http://127.0.0.1:{issuer.server_port}/keys", "security.keysRefreshSeconds": 1})
         assert Caller(node, old).get("/orders").status_code == 200 and Caller(node, new).get("/orders").status_code == 401
         served["body"] = (next_ones / "tokens.json").read_bytes()
-        wait_until(lambda: Caller(node, new).get("/orders").status_code == 200, what="the new keys")
+        wait_until(lambda: Caller(node, new).get("/orders").status_code == 200, "the new keys")
         assert Caller(node, old).get("/orders").status_code == 401
         served.update(body=b"{}", asked=0)
-        wait_until(lambda: served["asked"] >= 2, what="he is asked again")
-        assert Caller(node, new).get("/orders").status_code == 200
-        wait_until(lambda: node.get("/actuator/health").json()["components"]["duties"]["status"] == "DEGRADED", what="overdue keys")
+        wait_until(lambda: node.get("/actuator/health").json()["components"]["duties"]["status"] == "DEGRADED", "overdue keys")
+        assert served["asked"] >= 2 and Caller(node, new).get("/orders").status_code == 200
         without_token = run("health", "--url", node.base)
         assert without_token.returncode == 1 and "give an operator's --token" in without_token.stdout
     node.restart()
@@ -450,7 +458,7 @@ def test_a_public_address_needs_tokens_and_tls(tmp_path, secrets, token):
 def test_an_inherited_socket_that_others_reach_stops_the_start_as_well(tmp_path):
     """http.listen has its default value, which is not the address that the node would listen on."""
     command = [sys.executable, SOCKET_PARENT, f"0.0.0.0:{free_port()}", "--", BINARY, "serve", "--data", tmp_path / "data"]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=30)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S)
     assert done.returncode == 2
     assert "which is not a loopback address" in done.stderr
 
@@ -459,7 +467,7 @@ def test_an_inherited_socket_that_others_reach_stops_the_start_as_well(tmp_path)
 def test_a_node_that_checks_nobody_says_so(make_node):
     node = make_node({"security.insecure": "true"})
     assert node.get("/actuator/health").json()["components"]["security"] == {"status": "UP", "insecure": True}
-    wait_until(lambda: "security.insecure" in (node.data / "logs" / "crema.log").read_text(), what="the warning")
+    await_log(node, "security.insecure")
 
 
 def test_the_audit_log_says_who_managed_and_who_was_refused(serve, token):
@@ -470,7 +478,7 @@ def test_the_audit_log_says_who_managed_and_who_was_refused(serve, token):
 
     def wait_for_lines(count):
         """A line is written after its response, so the next connection could overtake it."""
-        wait_until(lambda: log.read_text().count("\n") == count, what=f"{count} lines")
+        await_text(log, "\n", count)
 
     assert operator.post("/actuator/contexts/drink/stop", headers=json_body).status_code == 200
     wait_for_lines(1)
@@ -496,8 +504,9 @@ def test_nobody_fills_the_audit_log(serve, token):
     operator = Caller(node, token("operator", sub="kim"))
     assert operator.post("/actuator/contexts/drink/stop?" + "a" * 7000, headers={"Content-Type": "application/json"}).status_code == 400
     log = node.data / "logs" / "audit.log"
-    lines = wait_until(lambda: (found := [json.loads(line) for line in log.read_text().splitlines()])[-1]["who"] == "kim" and found,
-                       what="the operator's line")
+    await_text(log, '"kim"')
+    lines = [json.loads(line) for line in log.read_text().splitlines()]
+    assert lines[-1]["who"] == "kim"
     assert sum(line.get("refusalsOmitted", 0) for line in lines) >= 80  # the test may span two minutes
     assert len(log.read_text()) < 100_000
 
@@ -515,8 +524,7 @@ def test_a_machine_comes_with_a_key_until_it_is_replaced(make_node, tmp_path):
     assert Caller(node).get("/drinks").status_code == Caller(node, first + "0").get("/drinks").status_code == 401
 
     second = key()
-    node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: Caller(node, second).get("/drinks").status_code == 200, what="the new key")
+    node.reload(lambda: Caller(node, second).get("/drinks").status_code == 200)
     assert Caller(node, first).get("/drinks").status_code == 401
 
 
@@ -528,8 +536,7 @@ def test_a_key_ends_though_another_file_is_wrong(make_node, token, tmp_path):
     assert Caller(node, key).get("/drinks").status_code == 200
     keys.write_text("half")
     machines.write_text('{"machines": []}')
-    node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: Caller(node, key).get("/drinks").status_code == 401, what="the end of the key")
+    node.reload(lambda: Caller(node, key).get("/drinks").status_code == 401)
 
 
 def test_the_ceiling_of_strangers_does_not_apply_to_customers(serve, token):
@@ -555,7 +562,8 @@ def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_n
     assert {grant["role"] for grant in collections["orders"]} == {"customer", "barista"}
     mine = Caller(node, token("customer", phoneNumber=MINE))
     mine.post("/orders", json=order_body(MINE))
-    wait_until(lambda: mine.get("/drinks/1").status_code == 200, what="her drink")
+    barrier_as_operator(node, token)
+    assert mine.get("/drinks/1").status_code == 200
     assert mine.get("/drinks").status_code == 403
     assert Caller(node, token("barista")).get("/drinks/1").status_code == 404
 
@@ -565,5 +573,5 @@ def test_an_operator_may_change_what_roles_may_do(serve, token, tmp_path, make_n
                        ({"cups": []}, "there is no collection 'cups'")):
         file.write_text(json.dumps(wrong))
         refused = make_node({"security.permissionsFile": file}, started=False).launch()
-        assert refused.process.wait(ANSWER_DEADLINE_S) != 0
+        assert refused.process.wait(DEADLINE_S) != 0
         assert why in refused.output.read_text()

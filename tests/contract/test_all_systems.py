@@ -1,10 +1,11 @@
 """`crema serve --all`: every system in one process, each below its prefix; and the paths above them."""
 
+import copy
 import json
 
 import pytest
 
-from crema import Node, id_of, run, run_ok, wait_until
+from crema import Node, barrier, id_of, run, run_ok
 
 FIRST = {
     "cafeteria": ("orders", {"phoneNumber": "01012345678", "productName": "coffee", "qty": 2, "amt": 1000}),
@@ -17,10 +18,18 @@ FIRST = {
 
 @pytest.fixture(scope="module")
 def house(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("house"), {"breakfast.foodCatalog.bulkhead.callTimeoutMs": 900, "hotel.alarm.prefix": "Dear"}, system="--all")
+    settings = {"breakfast.foodCatalog.bulkhead.callTimeoutMs": 30_000, "hotel.alarm.prefix": "Dear"}
+    node = Node(tmp_path_factory.mktemp("house"), settings, system="--all")
     node.start()
     yield node
     node.kill9()
+
+
+def below(house, system):
+    """The node with the prefix of one system."""
+    one = copy.copy(house)
+    one.base += f"/{system}"
+    return one
 
 
 @pytest.mark.parametrize("system", FIRST)
@@ -79,7 +88,8 @@ def test_health_and_metrics_of_all(house):
 
 def test_settings_of_contexts_carry_the_system(house):
     assert house.post("/hotel/books", json={"roomId": 1, "price": 1, "startDate": 20210505, "endDate": 20210508, "guestId": 3}).status_code == 201
-    found = wait_until(lambda: house.get("/hotel/notifications/search/findByBookId?bookId=1").json()["_embedded"]["notifications"])
+    barrier(below(house, "hotel"))
+    found = house.get("/hotel/notifications/search/findByBookId?bookId=1").json()["_embedded"]["notifications"]
     assert found[0]["text"].startswith("Dear ")
     said = run("config", "explain", "--all", "--set", "payment.slow.minMs=3")
     assert said.returncode == 2
@@ -104,9 +114,11 @@ def test_no_two_systems_use_the_same_notification_id(house):
 
     def same_place_in_both():
         notify_in_both()
+        for system in ("cafeteria", "hotel"):
+            barrier(below(house, system))
         return places("cafeteria") & places("hotel")
 
-    wait_until(same_place_in_both, what="a sequence and index that both systems notified at")
+    assert any(same_place_in_both() for _ in range(200)), "the systems never notified at the same sequence and index"
     ids = told()
     assert len(ids) == len(set(ids))
     histories = {system: house.get(f"/{system}/events").headers["Crema-History"] for system in FIRST}

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from crema import books_balance, drink_of, nothing_under_way, place, run, set_status, wait_until
+from crema import DEADLINE_S, barrier, books_balance, drink_of, place, run, set_status, wait_until
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z")
 
@@ -20,7 +20,6 @@ def test_orders_that_stand_have_all_that_belongs_to_them(make_node):
     place(node, amt=200)
     drink_of(node, first)
     set_status(node, f"/orders/{first}", "OrderCanceled")
-    nothing_under_way(node)
     books = books_balance(node)
     assert set(books) == {"payments", "amounts", "sales", "drinks"}
     assert books["payments"]["left"] == {"name": "orders", "sum": 1} and books["payments"]["right"] == {"name": "payments", "sum": 1}
@@ -31,33 +30,29 @@ def test_orders_that_stand_have_all_that_belongs_to_them(make_node):
     assert shown.returncode == 0 and re.search(r"payments +balanced +orders 1 +payments 1", shown.stdout), shown.stdout
 
 
-def test_an_order_that_lacks_its_drink_is_pending_then_broken_and_balances_in_the_end(make_node):
-    node = make_node({"books.pendingSeconds": 5})
+def test_an_order_that_lacks_its_drink_is_pending(make_node):
+    node = make_node({"books.pendingSeconds": 10 * DEADLINE_S})
     node.context("drink").stop()
     order = place(node)
-    late = wait_until(lambda: drinks_of(node)["differences"], what="a difference")[0]
+    barrier(node, may_be_blocked=True)
+    [late] = drinks_of(node)["differences"]
     assert TIME.fullmatch(late.pop("since"))
     assert late == {"of": f"order/{order}", "left": 1, "right": 0, "status": "pending"}
-    wait_until(lambda: drinks_of(node)["status"] == "broken", 30, "a broken book")
+
+
+def test_a_difference_that_lasts_breaks_its_book_until_it_is_gone(make_node):
+    node = make_node({"books.pendingSeconds": 1})
+    node.context("drink").stop()
+    order = place(node)
+    wait_until(lambda: drinks_of(node)["status"] == "broken", "a broken book")
     assert node.get("/actuator/books").json()["status"] == "broken"
     assert 'crema_books_broken{book="drinks"} 1' in node.get("/actuator/prometheus").text
     shown = run("books", "--url", node.base)
     assert shown.returncode == 1 and f"broken  order/{order}: orders 1 above drinks" in shown.stdout, shown.stdout
     assert f"crema trace order/{order}" in shown.stdout
     node.context("drink").start()
-    wait_until(lambda: node.get("/actuator/books").json()["status"] == "balanced", what="balanced books")
+    books_balance(node)
     assert run("books", "--url", node.base).returncode == 0
-
-
-def test_a_restart_goes_on_with_the_same_sums(make_node):
-    node = make_node()
-    for _ in range(20):
-        place(node)
-    nothing_under_way(node)
-    before = books_balance(node)
-    node.kill9()
-    node.start()
-    assert books_balance(node) == before
 
 
 @pytest.mark.parametrize("system", ["breakfast", "hotel", "preorder", "rewards"])

@@ -90,6 +90,6 @@ def test_a_restore_outlasts_a_bucket_that_is_busy(amazon):
 def test_each_upload_has_the_checksum_that_object_lock_requires(amazon, make_node, tmp_path):
     (tmp_path / "key").write_text("role:not-a-secret")
     make_node({"backup.url": "s3://bucket/shop", "backup.s3.endpoint": amazon.url, "backup.s3.credentialsFile": tmp_path / "key"})
-    wait_until(lambda: any(body for _, _, body in amazon.to_bucket), what="an upload")
+    wait_until(lambda: any(body for _, _, body in amazon.to_bucket), "an upload")
     for method, headers, body in list(amazon.to_bucket):
         assert method != "PUT" or base64.b64decode(headers["Content-MD5"]) == hashlib.md5(body).digest()

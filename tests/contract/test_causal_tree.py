@@ -7,7 +7,7 @@ import jsonschema
 import pytest
 
 import crema
-from crema import nothing_under_way, place, set_status, wait_until
+from crema import barrier, place, set_status
 
 
 def every_step(steps, cause=None):
@@ -16,29 +16,27 @@ def every_step(steps, cause=None):
         yield from every_step(step["steps"], step)
 
 
-def settled_tree(node, path):
-    """Returns the tree once none of its messages is in flight."""
-
-    def read():
-        answer = node.get(path)
-        assert answer.status_code == 200, answer.text
-        tree = answer.json()
-        return tree if all(step["state"] != "waiting" for step, _ in every_step(tree["steps"])) else None
-
-    return wait_until(read, what="nothing waits")
+def complete_tree(node, path):
+    """Returns the tree after a barrier, when none of its messages is in flight."""
+    barrier(node)
+    answer = node.get(path)
+    assert answer.status_code == 200, answer.text
+    assert all(step["state"] != "waiting" for step, _ in every_step(answer.json()["steps"]))
+    return answer.json()
 
 
 @pytest.fixture
 def order_id(node, phone):
     order_id = place(node, phone)
-    nothing_under_way(node)
+    barrier(node)
     assert set_status(node, f"/orders/{order_id}", "OrderCanceled").status_code == 200
-    nothing_under_way(node)
+    barrier(node)
     return order_id
 
 
+@pytest.mark.every_layout
 def test_an_order_and_its_cancel_from_request_to_notification(node, order_id):
-    tree = settled_tree(node, f"/orders/{order_id}/trace")
+    tree = complete_tree(node, f"/orders/{order_id}/trace")
     assert tree["aggregate"] == f"order/{order_id}" and tree["complete"] is True
     links = {(cause["aggregate"].split("/")[0] if cause else None, step["aggregate"].split("/")[0], *step.get("events", []))
              for step, cause in every_step(tree["steps"])}
@@ -72,7 +70,7 @@ def test_it_shows_what_went_wrong_without_sampling(make_node):
     assert node.post("/orders", json=crema.order_body()).status_code == 503
     schema = {"$ref": "#/components/schemas/causalTree", "components": node.get("/openapi.json").json()["components"]}
     for number in (1, 2):
-        jsonschema.Draft202012Validator(schema).validate(settled_tree(node, f"/orders/{number}/trace"))
+        jsonschema.Draft202012Validator(schema).validate(complete_tree(node, f"/orders/{number}/trace"))
 
     def marks(number):
         lines = crema.run("trace", f"order/{number}", "--url", node.base).stdout.splitlines()[1:]
@@ -104,7 +102,7 @@ def test_what_has_no_tree(node):
 def test_a_partner_of_a_failed_chain_still_has_its_tree(make_node):
     node = make_node({"payment.slow.minMs": 300, "payment.slow.maxMs": 300, "payment.bulkhead.callTimeoutMs": 100})
     assert node.post("/orders", json=crema.order_body()).status_code == 504
-    nothing_under_way(node)
+    barrier(node)
     assert node.get("/payments/1").status_code == 404
     root, = node.get("/payments/1/trace").json()["steps"]
     assert root["state"] == "refused"
@@ -114,8 +112,7 @@ def test_a_partner_of_a_failed_chain_still_has_its_tree(make_node):
 def test_it_survives_a_restart(make_node):
     node = make_node()
     order_id = place(node)
-    nothing_under_way(node)
-    steps = [(step["aggregate"], step["cause"], step["sequence"]) for step, _ in every_step(settled_tree(node, f"/orders/{order_id}/trace")["steps"])]
+    steps = [(step["aggregate"], step["cause"], step["sequence"]) for step, _ in every_step(complete_tree(node, f"/orders/{order_id}/trace")["steps"])]
     node.restart()
     after = node.get(f"/orders/{order_id}/trace").json()
     assert [(step["aggregate"], step["cause"], step["sequence"]) for step, _ in every_step(after["steps"])] == steps

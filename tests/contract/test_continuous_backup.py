@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from cluster import Cluster, place_with_key
-from crema import all_rows, await_backup, backup_health, books_balance, nothing_under_way, place, run, run_ok, wait_until
+from crema import all_rows, await_backup, backup_health, barrier, books_balance, place, run, run_ok, wait_until
 from erasure import SMALL_FILES, files_with, forget
 from s3 import put, s3_server
 
@@ -28,6 +28,10 @@ def restored_orders(make_node):
         books_balance(node.start())
         return {number for number, _ in all_rows(node, "orders")}
     return restore
+
+
+def await_error(node, words):
+    wait_until(lambda: words in backup_health(node)["errors"], f"the backup's error '{words}'")
 
 
 def histories_in(directory):
@@ -53,7 +57,7 @@ def test_idle_shards_do_not_make_a_backup_look_older_than_it_is(make_node, direc
     await_backup(node)
     before_order = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%f")[:-3]
     place(node)
-    nothing_under_way(node)
+    barrier(node)
     await_backup(node)
     node.kill9()
     said = run("restore", directory, "--data", tmp_path / "restored")
@@ -87,7 +91,7 @@ def test_a_key_encrypts_the_backup_and_can_be_rotated(make_node, directory, tmp_
 def test_one_base_backup_lasts_through_restarts_and_restores_any_time(make_node, directory, restored_orders):
     node = make_node({"backup.url": directory})
     first = place(node)
-    nothing_under_way(node)
+    barrier(node)
     await_backup(node)
     then = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
     node.restart()
@@ -107,7 +111,7 @@ def test_one_base_backup_lasts_through_restarts_and_restores_any_time(make_node,
 def test_a_node_that_starts_without_its_store_claims_no_age(make_node, directory):
     node = make_node({"backup.url": directory / "unmounted", "backup.autoRestore": "false"})
     place(node)
-    wait_until(lambda: "create or mount it" in backup_health(node)["errors"], 30, "the error")
+    await_error(node, "create or mount it")
     assert "ageMs" not in backup_health(node)
     assert backup_health(node)["status"] == "DEGRADED"
     (directory / "unmounted").mkdir()
@@ -155,7 +159,7 @@ def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node,
     node.stop()
     original = writers()
     place(clone.start())
-    wait_until(lambda: "copied or reverted" in backup_health(clone)["errors"], 30, "the error")
+    await_error(clone, "copied or reverted")
     clone.stop()
     [wrong] = writers() - original
     assert wrong in run("restore", directory, "--dry-run").stderr
@@ -167,7 +171,7 @@ def test_a_restore_does_not_choose_between_copies_of_a_data_directory(make_node,
 def test_an_erasure_makes_no_gap_and_every_restore_forgets(make_node, directory, tmp_path):
     node = make_node({"backup.url": directory, **SMALL_FILES})
     place(node, "01098765432")
-    nothing_under_way(node)
+    barrier(node)
     await_backup(node)
     before = set(directory.glob("*/*/commits/*-*"))
     forget(node, "phoneNumber=01098765432")
@@ -189,7 +193,7 @@ def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, res
             await_backup(node)
         n1.kill9()
         orders |= {place_with_key(n2, f"010{n:08}") for n in range(6)}
-        nothing_under_way(n2)
+        barrier(n2)
         for node in cluster.running():
             await_backup(node)
     assert restored_orders(directory, "--shards", 1) == orders
@@ -201,11 +205,13 @@ def test_a_bucket_that_hangs_or_refuses_stops_no_order(make_node, directory, res
         orders = {place(node)}
         await_backup(node)
         server.send_signal(signal.SIGSTOP)
-        wait_until(lambda: orders.add(place(node)) or backup_health(node)["ageMs"] > 2000, 30, "a growing age")
+        wait_until(lambda: orders.add(place(node)) or backup_health(node)["ageMs"] > 2000, "a growing age")
         server.send_signal(signal.SIGCONT)
         key = (directory / "key").read_text()
         (directory / "key").write_text("tester:wrong")
-        wait_until(lambda: orders.add(place(node)) or "check the credentials" in backup_health(node)["errors"], 30, "a refusal")
+        orders.add(place(node))
+        await_error(node, "check the credentials")
+        orders.add(place(node))
         (directory / "key").write_text(key)
         node.kill9()
         await_backup(node.start())

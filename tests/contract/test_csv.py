@@ -7,7 +7,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from crema import place, wait_until
+from crema import barrier, place
 
 CSV = {"Accept": "text/csv"}
 
@@ -30,7 +30,8 @@ def test_all_rows_of_a_collection_come_however_long_it_is(make_node, phone, page
     assert list(rows[0]) == ["id", "phoneNumber", "productName", "qty", "amt", "createTime", "status"]
     found = rows_in(fresh.get(f"/orders/search/findByPhoneNumber?phoneNumber={phone}", headers=CSV))
     assert [int(row["id"]) for row in found] == sorted(orders[1::2])
-    wait_until(lambda: len(rows_in(fresh.get("/mypages", headers=CSV))) == 10, what="the view")
+    barrier(fresh)
+    assert len(rows_in(fresh.get("/mypages", headers=CSV))) == 10
     assert len(rows_in(fresh.get(f"/mypages/search/findByPhoneNumber?phoneNumber={phone}", headers=CSV))) == 5
     assert fresh.request("HEAD", "/orders", headers=CSV).status_code == 200
     assert fresh.get("/orders", headers={"Accept": "application/json"}).json()["page"]["totalElements"] == 10
@@ -46,7 +47,8 @@ def test_a_page_that_is_asked_for_is_what_comes(node, phone):
 def test_a_page_has_the_rows_that_it_has_as_json(node, phone):
     orders = sorted(place(node, phone) for _ in range(3))
     finder = f"/mypages/search/findByPhoneNumber?phoneNumber={phone}"  # its pages start at the newest row
-    wait_until(lambda: len(node.get(finder).json()) == 3, what="her page")
+    barrier(node)
+    assert len(node.get(finder).json()) == 3
     for paging, expected in (("size=2", orders[1:]), ("size=2&page=1", orders[:1])):
         assert [row["orderId"] for row in node.get(f"{finder}&{paging}").json()] == expected
         assert [int(row["orderId"]) for row in rows_in(node.get(f"{finder}&{paging}", headers=CSV))] == expected

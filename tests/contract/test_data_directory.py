@@ -11,10 +11,9 @@ import time
 
 import pytest
 
-from crema import BINARY, Node, nothing_under_way, order_body, place, run, run_ok, total, wait_until
+from crema import BINARY, DEADLINE_S, Node, await_path, await_text, barrier, order_body, place, run, run_ok, total, wait_until
 
 MIB = 1024 * 1024
-REFUSAL_DEADLINE_S = 60
 
 
 @pytest.fixture
@@ -38,14 +37,14 @@ def mounted(tmp_path):
 def refused(node):
     """Starts the node, which must fail. Returns the error line."""
     node.launch()
-    assert node.wait_for_exit(REFUSAL_DEADLINE_S) == 1, node.tail()
+    assert node.wait_for_exit() == 1, node.tail()
     return [line for line in node.tail().splitlines() if line.startswith("crema: ")][-1]
 
 
 def start_or_refusal(node):
     """Returns None if the node started, otherwise the error line."""
     node.launch()
-    wait_until(lambda: node.process.poll() is not None or node.is_ready(), REFUSAL_DEADLINE_S, "a start or a refusal")
+    wait_until(lambda: node.process.poll() is not None or node.is_ready(), "a start or a refusal")
     if node.process.poll() is None:
         return None
     assert node.wait_for_exit() == 1, node.tail()
@@ -64,6 +63,9 @@ class Orders:
             if self.node.post("/orders", json=order_body()).status_code == 201:
                 with self._lock:
                     self.placed += 1
+
+    def await_placed(self, count):
+        wait_until(lambda: self.placed >= count, f"{count} orders")
 
     def __enter__(self):
         for t in self._threads:
@@ -102,18 +104,27 @@ def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     assert total(node, "orders") == 1
 
 
+def test_a_first_start_that_was_killed_can_be_repeated_with_another_number_of_shards(make_node):
+    node = make_node({"cluster.shards": 3}, started=False)
+    for shard in range(5):
+        (node.data / f"shard-{shard}").mkdir(parents=True)
+    (node.data / "shard-0" / "contents").write_text("holds one\nstate being-made\n")
+    (node.data / "shard-0" / "data.mdb").touch()
+    place(node.start())
+
+
 def test_copies_taken_while_the_node_writes_are_whole_or_refused(make_node, tmp_path):
     node = make_node()
     copies = []
     with Orders(node) as orders:
-        wait_until(lambda: orders.placed >= 50, 60, "some orders")
+        orders.await_placed(50)
         for n in range(8):
             before = orders.placed
             copy = make_node(name=f"copy{n}", started=False)
             copy.data.mkdir()
             copy_slowly(node.data / "data.mdb", copy.data / "data.mdb")
             copies.append((copy, before))
-            wait_until(lambda: orders.placed > before + 20, 60, "more orders")
+            orders.await_placed(before + 21)
     node.stop()
     for copy, before in copies:
         why = start_or_refusal(copy)
@@ -130,12 +141,12 @@ def test_a_killed_nodes_copy_is_checked_and_served(make_node):
     node = make_node()
     for _ in range(20):
         place(node)
-    nothing_under_way(node)
+    barrier(node)
     node.kill9()
     copy = make_node(name="copy", started=False)
     shutil.copytree(node.data, copy.data)
     copy.start()
-    wait_until(lambda: "all data is verified before 'cafeteria' is served" in copy.tail(), what="the line in the log")
+    await_text(copy.output, "all data is verified before 'cafeteria' is served")
     assert total(copy, "orders") == 20
     node.start()
     assert "is verified before" not in node.tail()
@@ -145,10 +156,10 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
     node = make_node()
     for _ in range(20):
         place(node)
-    nothing_under_way(node)
+    barrier(node)
     node.restart()  # moves the log's entries to the data file
     place(node)
-    nothing_under_way(node)
+    barrier(node)
     node.kill9()
     size = len((node.data / "data.mdb").read_bytes().rstrip(b"\0"))
     tried = 0
@@ -173,8 +184,8 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
 def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_whole(make_node, tmp_path, rng, copies):
     node = make_node()
     with Orders(node) as orders:
-        wait_until(lambda: orders.placed >= 300, 90, "orders")
-    nothing_under_way(node)
+        orders.await_placed(300)
+    barrier(node)
     assert node.post("/actuator/backup", json={"directory": str(tmp_path / "backup")}).ok
     node.stop()
     placed, source = total_of(node.data), tmp_path / "backup" if copies else node.data
@@ -190,10 +201,10 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
 
     def killed_once_begun(data):
         with subprocess.Popen([BINARY, "restore", source, "--data", data], stdout=subprocess.DEVNULL) as process:
-            wait_until((data / "contents").exists, 60, "the restore's beginning", pause_s=0.001)
+            await_path(data / "contents")
             process.kill()
 
-    whole_s = 60
+    whole_s = DEADLINE_S
     whole_s = killed_at(1, "restore", source, "--data", tmp_path / "whole")
     outcomes = set()
     for n in range(12):
@@ -219,11 +230,11 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
     whole_s = killed_at(1, "verify", "--rebuild-views", "--data", node.data)
     for _ in range(6):
         killed_at(rng.random(), "verify", "--rebuild-views", "--data", node.data)
-        checked = run("verify", "--data", node.data, timeout=120)
+        checked = run("verify", "--data", node.data)
         if checked.returncode != 0:
             assert "--rebuild-views" in checked.stdout
             assert "crema verify --rebuild-views" in refused(node)
-    assert run("verify", "--rebuild-views", "--data", node.data, timeout=120).returncode == 0
+    assert run("verify", "--rebuild-views", "--data", node.data).returncode == 0
     node.start()
     assert total(node, "orders") == total(node, "drinks") == placed
 
@@ -272,7 +283,7 @@ def test_a_read_only_medium_is_verified_and_restored_from(make_node, mounted, tm
     node = make_node()
     for _ in range(5):
         place(node)
-    nothing_under_way(node)
+    barrier(node)
     copy = tmp_path / "backup"
     assert node.post("/actuator/backup", json={"directory": str(copy)}).status_code == 200
     before = sorted(p.name for p in copy.iterdir())
@@ -290,7 +301,8 @@ def test_what_is_written_is_its_owners_alone(make_node, tmp_path):
     copy, restored = tmp_path / "b" / "backup", tmp_path / "r" / "restored"
     node = make_node({"log.fileBytesMax": 65536})
     with Orders(node, 2) as orders:
-        wait_until(lambda: orders.placed >= 200 and list((node.data / "logs").glob("*.1.log")), 60, "a rotated log")
+        orders.await_placed(200)
+        await_text(node.data / "logs" / "crema.1.log", "\n")  # the log has rotated
     assert node.post("/actuator/backup", json={"directory": str(copy)}).status_code == 200
     assert run("restore", copy, "--data", restored).returncode == 0
     looked_at = 0
@@ -308,7 +320,7 @@ def test_a_backup_leaves_the_reserve_of_the_disk(make_node, mounted):
     node.data = disk / "data"
     node.start()
     with Orders(node) as orders:
-        wait_until(lambda: orders.placed >= 100, 60, "orders")
+        orders.await_placed(100)
     found = os.statvfs(disk)
     (disk / "ballast").write_bytes(bytes(found.f_bavail * found.f_frsize - 12 * MIB))
     copy = disk / "backup"
@@ -326,14 +338,14 @@ def test_a_stop_ends_a_backup_that_is_under_way(make_node, tmp_path):
     """Whether or not the copy finished first, it is either complete or absent, and the node exits normally."""
     node = make_node()
     with Orders(node) as orders:
-        wait_until(lambda: orders.placed >= 100, 60, "orders")
+        orders.await_placed(100)
     copy = tmp_path / "backup"
     answers = []
     asked = threading.Thread(target=lambda: answers.append(node.post("/actuator/backup", json={"directory": str(copy)})))
     asked.start()
-    wait_until(copy.exists, what="the copy's directory")
+    await_path(copy)
     node.terminate()
-    assert node.wait_for_exit(30) == 0
+    assert node.wait_for_exit() == 0
     asked.join()
     if answers[0].status_code == 200:
         assert run("verify", "--data", copy).returncode == 0

@@ -7,7 +7,7 @@ import re
 import jsonschema
 import pytest
 
-from crema import drink_of, mypages, order_body, place, wait_until
+from crema import barrier, drink_of, mypages, order_body, place
 
 SCHEMA = json.loads((pathlib.Path(__file__).parent / "schema" / "openapi-3.1.json").read_text())
 COLLECTIONS = ["orders", "payments", "drinks", "sales", "salePages", "orderinfos", "mypages"]
@@ -61,15 +61,17 @@ def test_what_operators_are_told_satisfies_the_document(make_node):
     told = node.get("/openapi.json").json()
     assert node.post("/actuator/faults", json={"target": "drink", "kind": "throw"}, headers=node.as_manager).status_code == 201
     order_id = place(node)
-    wait_until(lambda: node.get("/actuator/deadletters", headers=node.as_manager).json(), what="a dead letter")
+    barrier(node)
+    assert node.get("/actuator/deadletters", headers=node.as_manager).json()
     node.context("drink").stop()
     place(node)
-    wait_until(lambda: node.get("/actuator/outbox").json()["messages"], what="a message that waits")
+    barrier(node, may_be_blocked=True)
+    assert node.get("/actuator/outbox").json()["messages"]
     seen = 0
     for path in (*(p for p in told["paths"] if p.startswith("/actuator/") and "{" not in p and "get" in told["paths"][p]), "/orders/{id}/trace"):
         answer = node.get(path.format(id=order_id), headers=node.as_manager)
         if answer.status_code != 200 or "json" not in answer.headers["Content-Type"]:
-            assert path in ("/actuator/cluster", "/actuator/prometheus"), (path, answer.text)
+            assert path in ("/actuator/barrier", "/actuator/cluster", "/actuator/prometheus"), (path, answer.text)
             continue
         schema = told["paths"][path]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
         jsonschema.Draft202012Validator({**schema, "components": told["components"]}).validate(answer.json())
@@ -104,9 +106,10 @@ def profile(node, collection):
 def test_a_resource_satisfies_its_profile(node, phone):
     order_id = place(node, phone)
     drink_of(node, order_id)
-    wait_until(lambda: mypages(node, phone), what="mypages")
+    assert mypages(node, phone)
     for collection in COLLECTIONS:
-        rows = wait_until(lambda: node.get(f"/{collection}").json()["_embedded"][collection], what=collection)
+        rows = node.get(f"/{collection}").json()["_embedded"][collection]
+        assert rows, collection
         for row in rows:
             fields = {k: v for k, v in row.items() if k != "_links"}
             profile(node, collection).validate(fields)

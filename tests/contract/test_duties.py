@@ -4,50 +4,50 @@ import datetime
 import os
 import shutil
 
-import pytest
-
-from crema import free_port, place, run, wait_until
+from crema import DEADLINE_S, await_metric, free_port, place, run, wait_until
 
 
 def duty(node, name):
     return node.get("/actuator/health", headers=node.as_manager).json()["components"]["duties"]["details"][name]
 
 
+def await_error(node, name, words=""):
+    wait_until(lambda: (error := duty(node, name).get("lastError")) and words in error, f"an error of {name}")
+
+
 def await_overdue(node, name, words):
     """Waits no longer than the deadline that the duty has stated."""
     due_at = duty(node, name).get("dueAt")
     left_s = (datetime.datetime.fromisoformat(due_at) - datetime.datetime.now(datetime.UTC)).total_seconds() if due_at else 0
-    wait_until(lambda: duty(node, name)["status"] == "DEGRADED", max(left_s, 0) + 20, f"{name} to be overdue")
+    wait_until(lambda: duty(node, name)["status"] == "DEGRADED", f"{name} to be overdue", deadline_s=max(left_s, 0) + DEADLINE_S)
     said = run("health", "--url", node.base)
     assert said.returncode == 1 and said.stdout.startswith("DEGRADED")
     assert any(f"'{name}' is overdue" in entry and words in entry for entry in said.stdout.split("\n\n")), said.stdout
-    wait_until(lambda: f'crema_duty_deadline_seconds{{duty="{name}"}} -' in node.get("/actuator/prometheus").text, what="the metric")
+    await_metric(node, f'crema_duty_deadline_seconds{{duty="{name}"}} -')
     assert [node.get(f"/actuator/health/{probe}").json()["status"] for probe in ("liveness", "readiness")] == ["UP", "UP"]
 
 
-@pytest.mark.one_process
 def test_a_base_backup_that_cannot_be_made(make_node, tmp_path):
     node = make_node({"backup.url": tmp_path / "store", "backup.autoRestore": "false"})
-    wait_until(lambda: "lastError" in duty(node, "backup/maintenance"), 30, "the error")
+    await_error(node, "backup/maintenance")
     node.data.rename(tmp_path / "moved")  # open files stay usable, but the temporary copy has no place
     node.data.symlink_to(tmp_path / "missing")
     (tmp_path / "store").mkdir()
-    wait_until(lambda: "No such file" in duty(node, "backup/maintenance").get("lastError", ""), 30, "the next attempt")
+    await_error(node, "backup/maintenance", "No such file")
     await_overdue(node, "backup/maintenance", "No such file")
 
 
-@pytest.mark.one_process
 def test_a_backup_a_copy_and_a_collector_that_are_away(make_node, tmp_path):
     node = make_node({"backup.url": tmp_path / "unmounted", "backup.autoRestore": "false", "trace.otlp.url": f"http://127.0.0.1:{free_port()}/v1/traces",
                       "postgresql.url": f"postgresql://127.0.0.1:{free_port()}/none"})
     place(node)
-    wait_until(lambda: all("lastError" in duty(node, name) for name in ("backup", "spanExport", "viewCopy")), 30, "the errors")
+    for name in ("backup", "spanExport", "viewCopy"):
+        await_error(node, name)
     await_overdue(node, "backup", "create or mount it")
     await_overdue(node, "viewCopy", "refused")
     await_overdue(node, "spanExport", "onnect")
 
 
-@pytest.mark.one_process
 def test_new_rules_for_a_zone_in_use_need_a_restart(make_node, tmp_path):
     zones = tmp_path / "zoneinfo"
     (zones / "America").mkdir(parents=True)
@@ -65,7 +65,7 @@ def test_new_rules_for_a_zone_in_use_need_a_restart(make_node, tmp_path):
     node = make_node({"node.timeZone": "America/Vancouver"}, environment={"TZDIR": str(zones)})
     assert version() == "2025b"
     install("2026a", Edmonton="Regina")
-    wait_until(lambda: version() == "2026a", 20, "the new version")
+    wait_until(lambda: version() == "2026a", "the new version")
     assert node.get("/actuator/health").json()["status"] == "UP"
     install("2026b", Vancouver="Phoenix")
     await_overdue(node, "timeZoneRules", "2026b has changed America/Vancouver. Restart")

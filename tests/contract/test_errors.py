@@ -7,7 +7,7 @@ import re
 import pytest
 import requests
 
-from crema import drink_of, order_body, place, set_status, total, wait_until
+from crema import DEADLINE_S, await_fired, barrier, drink_of, inject, order_body, place, set_status, total
 
 MEMBERS = {"type", "title", "status", "detail", "instance", "timestamp", "error", "message", "path", "traceId"}
 REASONS = {400: "Bad Request", 404: "Not Found", 405: "Method Not Allowed", 409: "Conflict", 412: "Precondition Failed", 413: "Payload Too Large",
@@ -144,7 +144,8 @@ def test_a_body_of_64_kib_is_taken_and_one_byte_more_is_413(node):
 
 
 def test_a_chunked_body_over_the_limit_is_413(node):
-    answer = requests.post(node.base + "/orders", data=(b" " * 1024 for _ in range(70)), headers={"Content-Type": "application/json"}, timeout=20)
+    answer = requests.post(node.base + "/orders", data=(b" " * 1024 for _ in range(70)), headers={"Content-Type": "application/json"},
+                           timeout=DEADLINE_S)
     is_problem(answer, 413)
 
 
@@ -203,21 +204,21 @@ def test_a_partner_that_times_out_is_504_and_nothing_remains(make_node):
     slow = make_node({"payment.slow.minMs": 600, "payment.slow.maxMs": 600, "payment.bulkhead.callTimeoutMs": 200})
     is_problem(slow.post("/orders", json=order_body()), 504, "/orders")
     # The late success of the timed-out step is dropped as well.
-    wait_until(lambda: nothing_remains(slow), 10, "nothing of the order")
+    barrier(slow)
+    assert nothing_remains(slow)
     slow.restart()  # a graceful stop completes the work in flight
-    wait_until(lambda: nothing_remains(slow), 10, "nothing of the order after a restart")
+    barrier(slow)
+    assert nothing_remains(slow)
 
 
 def test_an_overloaded_partner_is_503_with_retry_after(make_node):
-    full = make_node({"faults.enabled": "true", "http.managementToken": "t", "payment.bulkhead.maxConcurrent": 1, "payment.bulkhead.maxQueued": 0,
-                      "payment.bulkhead.callTimeoutMs": 20000, "runtime.askTimeoutMs": 20000, "runtime.requestTimeoutMs": 20000,
-                      "runtime.stepTimeoutMs": 60000})
-    hang = full.post("/actuator/faults", json={"target": "payment", "kind": "hang", "count": 1}, headers=full.as_manager).headers["Location"]
+    full = make_node({"faults.enabled": "true", "http.managementToken": "t", "payment.bulkhead.maxConcurrent": 1, "payment.bulkhead.maxQueued": 0})
+    hang = inject(full, target="payment", kind="hang", count=1)
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         first = pool.submit(full.post, "/orders", json=order_body())
-        wait_until(lambda: full.get(hang, headers=full.as_manager).json()["fired"], what="a payment that holds the only slot")
+        await_fired(full, hang)  # this payment holds the only slot
         refused = [full.post("/orders", json=order_body()) for _ in range(7)]
-        assert full.delete(hang, headers=full.as_manager).ok
+        assert full.delete("/actuator/faults", headers=full.as_manager).ok
     assert first.result().status_code == 201
     for answer in refused:
         is_problem(answer, 503, "/orders")

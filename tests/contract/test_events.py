@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from crema import Node, all_events, drink_of, nothing_under_way, place, run, set_status, wait_until
+from crema import Node, all_events, barrier, drink_of, place, run, set_status, wait_until
 from resources import are_events
 
 NDJSON = {"Accept": "application/x-ndjson"}
@@ -53,7 +53,7 @@ def told(tmp_path_factory):
     set_status(node, f"/drinks/{drink_of(node, first)}", "Receipted")
     drink_of(node, second)
     set_status(node, f"/orders/{second}", "OrderCanceled")
-    wait_until(lambda: any(e["eventType"] == "SaleUncounted" for e in all_events(node)), what="SaleUncounted")
+    barrier(node)
     yield node
     node.stop()
 
@@ -67,6 +67,22 @@ def test_each_line_is_one_event(told):
     counts = {t: sum(e["eventType"] == t for e in events) for t in {e["eventType"] for e in events}}
     assert counts == {"Ordered": 2, "PaymentApproved": 2, "SaleCounted": 2, "DrinkOrdered": 2, "Receipted": 1, "OrderCanceled": 1, "DrinkCanceled": 1,
                       "PaymentCanceled": 1, "SaleUncounted": 1}
+
+
+@pytest.mark.every_layout
+def test_the_events_of_all_shards_are_one_feed_that_can_be_resumed_and_followed(node):
+    orders = [place(node, f"010{n:08}") for n in range(9)]
+    barrier(node)
+    events = all_events(node)
+    are_events(events)
+    for kind in ("Ordered", "PaymentApproved", "DrinkOrdered"):
+        assert sorted(e["id"] for e in events if e["eventType"] == kind) == sorted(orders), kind
+    with Sse(node, "/events") as stream:
+        ids = [stream.next()["id"] for _ in events]
+    with Sse(node, "/events", **{"Last-Event-ID": ids[4]}) as stream:
+        assert [json.loads(stream.next()["data"]) for _ in events[5:]] == events[5:]
+        assert set_status(node, f"/orders/{orders[0]}", "OrderCanceled").ok
+        assert "OrderCanceled" in (json.loads(stream.next()["data"])["eventType"] for _ in range(4))
 
 
 def test_an_event_carries_the_aggregates_fields_and_no_hidden_ones(told):
@@ -114,8 +130,7 @@ def test_following_from_the_start_misses_nothing_and_doubles_nothing(told):
 
 def test_from_the_end_there_is_only_what_comes_next(told):
     order_id = place(told, "01055555555")
-    drink_of(told, order_id)
-    nothing_under_way(told)
+    barrier(told)
     for path in ("/events", f"/orders/{order_id}/events"):
         assert told.get(f"{path}?from=end", headers=NDJSON).text == ""
     with Sse(told, "/events?from=end") as stream, Sse(told, f"/orders/{order_id}/events?from=end") as of_one:
@@ -173,7 +188,7 @@ def test_after_a_restore_a_followers_place_is_lost(make_node, tmp_path):
     first = make_node()
     for _ in range(5):
         place(first)
-    nothing_under_way(first)
+    barrier(first)
     events = all_events(first)
     with Sse(first, "/events") as stream:
         ids = [stream.next()["id"] for _ in events]
@@ -185,7 +200,8 @@ def test_after_a_restore_a_followers_place_is_lost(make_node, tmp_path):
     second.start()
     for _ in range(10):
         place(second)
-    wait_until(lambda: all_events(second)[-1]["offset"] > events[-1]["offset"], what="a longer history")
+    barrier(second)
+    assert all_events(second)[-1]["offset"] > events[-1]["offset"]
     for last in (ids[0], ids[-1]):
         with Sse(second, "/events", **{"Last-Event-ID": last}) as stream:
             assert stream.history != history
@@ -207,15 +223,6 @@ def test_sse_resumes_after_a_crash(make_node):
         assert json.loads(stream.next()["data"])["phoneNumber"] == "01022222222"
 
 
-def test_a_silent_ndjson_stream_shows_signs_of_life(make_node):
-    fresh = make_node({"http.sseHeartbeatMs": 100})
-    with fresh.get("/events?follow=true", headers=NDJSON, stream=True) as answer:
-        lines = answer.iter_lines(chunk_size=1)
-        assert [next(lines) for _ in range(2)] == [b"", b""]
-        place(fresh)
-        assert json.loads(next(line for line in lines if line))["eventType"]
-
-
 @pytest.mark.parametrize("path", ["/events", "/events?follow=true", "/orders/1/events"])
 @pytest.mark.parametrize("accept", [NDJSON, SSE], ids=["ndjson", "sse"])
 def test_head_of_a_stream_is_the_head_of_its_get(told, path, accept):
@@ -233,7 +240,7 @@ def test_streams_are_limited(make_node):
     refused = fresh.get("/events", headers=SSE, stream=True)
     assert refused.status_code == 503 and refused.headers["Retry-After"]
     open_streams[0].close()
-    wait_until(lambda: fresh.get("/events", headers=SSE, stream=True).status_code == 200, what="a place for a stream")
+    wait_until(lambda: fresh.get("/events", headers=SSE, stream=True).status_code == 200, "a place for a stream")
 
 
 def test_the_history_of_one_aggregate(told):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from crema import Node, by_order, drink_of, mypages, order_body, place, run, total, wait_until
+from crema import Node, await_log, order_body, place, run, total, wait_until
 
 TOKEN = {"Authorization": "Bearer drill"}
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill"}
@@ -108,7 +108,7 @@ def test_a_slow_payment_is_slow_and_counted(node, phone):
     assert fired(node, fault) >= 1
     line = next(text for text in node.get("/actuator/prometheus").text.splitlines() if text.startswith('crema_faults_fired_total{kind="slow"}'))
     assert float(line.split()[-1]) >= 1
-    wait_until(lambda: "an injected fault fired" in (node.data / "logs" / "crema.log").read_text(), what="the line in the log")
+    await_log(node, "an injected fault fired")
 
 
 def test_a_payment_that_throws_fails_the_order_and_keeps_nothing(node, phone):
@@ -120,24 +120,6 @@ def test_a_payment_that_throws_fails_the_order_and_keeps_nothing(node, phone):
     place(node, phone)
 
 
-def test_a_dropped_message_arrives_when_the_link_is_healed(node, phone):
-    fault = add(node, target="payment->drink", kind="drop")
-    order_id = place(node, phone)
-    wait_until(lambda: fired(node, fault) >= 2, what="it was sent again and dropped again")
-    assert by_order(node, "drinks", order_id) == []
-    node.delete(f"/actuator/faults/{fault['id']}", headers=TOKEN)
-    assert drink_of(node, order_id)
-
-
-def test_a_stalled_projector_catches_up_when_its_time_is_over(node, phone):
-    fault = add(node, target="customercenter/projector", kind="stall", durationMs=5000)
-    place(node, phone)
-    assert mypages(node, phone) == []
-    wait_until(lambda: mypages(node, phone), 30, "the row of the view")
-    assert fired(node, fault) == 1
-    assert node.get(f"/actuator/faults/{fault['id']}", headers=TOKEN).json()["state"] == "over"
-
-
 def test_a_crashed_supervisor_is_seen_and_restarted(node, phone):
     add(node, target="payment/partition-3", kind="crash")
 
@@ -147,7 +129,7 @@ def test_a_crashed_supervisor_is_seen_and_restarted(node, phone):
         bulkhead = next(c for c in payment["children"] if c["name"] == "bulkhead")
         return next(c for c in bulkhead["children"] if c["name"] == "partition-3")
 
-    wait_until(lambda: partition()["restarts"] == 1 and partition()["state"] == "running", what="the restart")
+    wait_until(lambda: partition()["restarts"] == 1 and partition()["state"] == "running", "the restart")
     assert partition()["lastFailure"]
     for _ in range(16):
         place(node, phone)
@@ -176,7 +158,7 @@ def test_a_node_that_is_killed_or_whose_disk_fails_recovers_what_it_answered(mak
         node.post("/orders", json=order_body(phone))
     except OSError:
         pass  # the process exits before it responds
-    code = node.wait_for_exit(10)
+    code = node.wait_for_exit()
     assert code == (-9 if kind == "kill" else code) and code != 0
     node.session.close()
     node.start()

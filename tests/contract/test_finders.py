@@ -2,7 +2,7 @@
 
 import pytest
 
-from crema import drink_of, id_of, mypages, place, set_status, wait_until
+from crema import barrier, drink_of, id_of, mypages, place, set_status
 
 AMOUNTS = [300, 100, 200, 100, 500, 400, 200]
 
@@ -11,7 +11,8 @@ AMOUNTS = [300, 100, 200, 100, 500, 400, 200]
 def customer(node):
     phone = "01077770001"
     orders = [place(node, phone, amt=amt) for amt in AMOUNTS]
-    wait_until(lambda: len(mypages(node, phone)) == len(orders), what="mypages")
+    barrier(node)
+    assert len(mypages(node, phone)) == len(orders)
     return phone, orders
 
 
@@ -34,6 +35,7 @@ def finder(customer, **parameters):
     return f"/orders/search/findByPhoneNumber?{query}"
 
 
+@pytest.mark.every_layout
 def test_the_pages_of_a_finder_have_every_row_once(node, customer):
     all_pages = list(pages(node, finder(customer, size=3)))
     assert [len(p["_embedded"]["orders"]) for p in all_pages] == [3, 3, 1]
@@ -45,6 +47,7 @@ def test_the_pages_of_a_finder_have_every_row_once(node, customer):
     assert node.get(links["prev"]["href"]).json()["_embedded"] == all_pages[0]["_embedded"]
 
 
+@pytest.mark.every_layout
 @pytest.mark.parametrize("sort, expected", [
     ("amt", [100, 100, 200, 200, 300, 400, 500]),
     ("amt,DESC", [500, 400, 300, 200, 200, 100, 100]),
@@ -63,6 +66,7 @@ def test_several_sort_parameters_count_in_order(node, customer):
     assert node.get(finder(customer) + "&sort=nothing").status_code == 400
 
 
+@pytest.mark.every_layout
 def test_the_pages_of_a_plain_array_have_every_row_once(node, customer):
     url = f"/mypages/search/findByPhoneNumber?phoneNumber={customer[0]}&size=3"
     found = list(plain_pages(node, url))

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from cluster import Cluster, answered, back_up, place_with_key
-from crema import all_events, all_rows, books_balance, mypages, nothing_under_way, order_body, place, run, run_ok, set_status, total, wait_until
+from crema import all_events, all_rows, barrier, books_balance, mypages, order_body, place, run, run_ok, set_status, total, wait_until
 from erasure import SMALL_FILES, answers_with, files_of_nodes_with, files_with, forget
 
 HIS, OTHERS = "01098765432", "01011112222"
@@ -29,7 +29,7 @@ def with_orders(make_node):
     node = make_node(SMALL_FILES)
     for key, phone in enumerate((HIS, OTHERS, HIS)):
         place(node, phone, {"Idempotency-Key": f"key-{key}"})
-    nothing_under_way(node)
+    barrier(node)
     return node
 
 
@@ -42,16 +42,19 @@ def test_no_file_and_no_answer_has_the_number_and_his_orders_still_work(with_ord
     assert answers_with(node, HIS_DIGITS) >= {f"/orders/{his}", f"/drinks/{his}/events", "/sales", "/events"}
     offsets = [event["offset"] for event in all_events(node)]
     forget(node, "phoneNumber=+82 10-9876-5432")
-    wait_until(lambda: len(all_events(node, type="PersonForgotten")) == 7, what="events for his orders, payments, drinks and sale")
+    barrier(node)
+    assert len(all_events(node, type="PersonForgotten")) == 7
     assert [event["offset"] for event in all_events(node)][:-7] == offsets
 
     assert set_status(node, f"/orders/{his}", "OrderCanceled").ok
-    wait_until(lambda: [sale["sumAmt"] for _, sale in all_rows(node, "sales")] == [1000, 1000], what="the sale without what he canceled")
+    barrier(node)
+    assert [sale["sumAmt"] for _, sale in all_rows(node, "sales")] == [1000, 1000]
     books_balance(node)
     assert not files_of_nodes_with(node, HIS_DIGITS) and not answers_with(node, HIS_DIGITS)
     assert files_of_nodes_with(node, OTHERS) >= {"data.mdb", "logs/crema.log"}
     place(node, HIS)  # he can return as a new customer
-    wait_until(lambda: len(mypages(node, HIS)) == 1, what="his new page")
+    barrier(node)
+    assert len(mypages(node, HIS)) == 1
     node.stop()
     verify(node.data)
 
@@ -94,7 +97,7 @@ def test_the_access_log_is_deleted_after_a_week(make_node):
         (logs / name).write_text('{"time":"2021-02-25T04:00:00.000Z"}\n')
         os.utime(logs / name, (time.time() - days * 86400,) * 2)
     node.start()
-    wait_until(lambda: {file.name for file in logs.glob("access.*")} == {"access.log", "access.1.log", "access.2021-02-25.log"}, 30)
+    wait_until(lambda: {file.name for file in logs.glob("access.*")} == {"access.log", "access.1.log", "access.2021-02-25.log"})
 
 
 def test_others_order_meanwhile(with_orders):
@@ -142,14 +145,14 @@ def test_a_cluster_loses_its_leader_in_the_middle_and_waits_for_its_files(tmp_pa
         leader, (follower, _) = cluster.leader_and_followers()
         for phone in (HIS, HIS, OTHERS, *(f"010{n:08}" for n in range(4))):
             place_with_key(follower, phone)
-        nothing_under_way(follower)
+        barrier(follower)
         back_up(follower, tmp_path / "backup")
-        wait_until(lambda: all(files_with(node.data, HIS_DIGITS) for node in cluster.running()), what="his number on each node")
+        wait_until(lambda: all(files_with(node.data, HIS_DIGITS) for node in cluster.running()), "his number on each node")
         assert answered(lambda: follower.post("/actuator/erasures", json={"subjects": [f"phoneNumber={HIS}"]})).status_code == 202
         leader.kill9()
-        wait_until(lambda: last_erasure(follower)["waitsFor"] == [f"The purge of node {cluster.name_of(leader)} has not finished."], 60, "the wait")
+        wait_until(lambda: last_erasure(follower)["waitsFor"] == [f"The purge of node {cluster.name_of(leader)} has not finished."], "the wait")
         leader.start()
-        wait_until(lambda: last_erasure(follower)["state"] == "complete", 60, "the erasure")
+        wait_until(lambda: last_erasure(follower)["state"] == "complete", "the erasure")
         assert [files_with(node.data, HIS_DIGITS) for node in cluster.running()] == [set()] * 3
         assert not answers_with(leader, HIS_DIGITS)
         books_balance(follower)

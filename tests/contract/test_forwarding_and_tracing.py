@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from crema import Node, all_events, order_body, wait_until
+from crema import Node, all_events, await_spans, barrier, order_body
 
 TRACEPARENT = re.compile(r"^00-([0-9a-f]{32})-([0-9a-f]{16})-0[01]$")
 FORWARDED = {"X-Forwarded-Proto": "https", "X-Forwarded-Host": "coffee.example", "X-Forwarded-Port": "8443", "X-Forwarded-Prefix": "/shop"}
@@ -79,6 +79,7 @@ def test_an_invalid_traceparent_begins_a_new_trace(node, sent):
     assert answer.headers["traceparent"].split("-")[1] not in sent.lower()
 
 
+@pytest.mark.every_layout
 def test_the_whole_chain_of_an_order_carries_its_trace(node):
     trace_id = "0af7651916cd43dd8448eb211c80319c"
     answer = node.post("/orders", json=order_body(), headers={"traceparent": f"00-{trace_id}-b7ad6b7169203331-01"})
@@ -87,6 +88,6 @@ def test_the_whole_chain_of_an_order_carries_its_trace(node):
     def types():
         return {e["eventType"] for e in all_events(node) if e["traceId"] == trace_id}
 
-    wait_until(lambda: {"SaleCounted", "PaymentApproved", "Ordered", "DrinkOrdered"} <= types(), what="the events of the chain")
-    spans = wait_until(lambda: node.get(f"/actuator/traces/{trace_id}").status_code == 200 and node.get(f"/actuator/traces/{trace_id}").json(), what="spans")
-    assert all(span["traceId"] == trace_id for span in spans["spans"])
+    barrier(node)
+    assert {"SaleCounted", "PaymentApproved", "Ordered", "DrinkOrdered"} <= types()
+    assert all(span["traceId"] == trace_id for span in await_spans(node, trace_id, {"request"}))

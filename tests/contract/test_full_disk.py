@@ -5,11 +5,10 @@ import shutil
 
 import requests
 
-from crema import START_DEADLINE_S, free_port, nothing_under_way, order_body, place, run, run_ok, total, wait_until
+from crema import await_log, barrier, free_port, order_body, place, run, run_ok, total, wait_until
 
 MIB = 1024 * 1024
 RESERVE = 4 * MIB
-LOOK_DEADLINE_S = 20  # the housekeeper checks every five seconds
 
 
 def bytes_free(path):
@@ -25,8 +24,8 @@ def fill(node, placed=0):
             placed += 1
             continue
         assert answer.status_code == 503 and "(data." in answer.json()["detail"], answer.text
-        nothing_under_way(node)
-        wait_until(lambda: node.get("/actuator/health").json()["components"]["storage"]["bytesInMemory"] <= MIB // 2, what="the flush")
+        barrier(node)
+        wait_until(lambda: node.get("/actuator/health").json()["components"]["storage"]["bytesInMemory"] <= MIB // 2, "the flush")
         if node.get("/actuator/health/readiness").status_code != 200:
             return placed, answer
     raise AssertionError("no refusal stood")
@@ -47,11 +46,10 @@ def test_callers_are_refused_while_there_is_room_for_what_is_under_way(make_node
     assert node.get("/actuator/health/readiness").status_code == 503
     assert node.get("/actuator/health").json()["components"]["storage"]["status"] == "DOWN"
     assert total(node, "orders") == total(node, "drinks") == placed
-    log = node.data / "logs" / "crema.log"
-    wait_until(lambda: "the disk is full" in log.read_text(), LOOK_DEADLINE_S, "the line in the log")
+    await_log(node, "the disk is full")
 
     ballast.unlink()
-    wait_until(node.is_ready, LOOK_DEADLINE_S, "readiness")
+    node.await_ready()
     place(node)
     node.restart()
     assert total(node, "orders") == placed + 1
@@ -71,10 +69,9 @@ def test_near_the_maps_limit_callers_are_refused_also_after_a_restart_and_a_high
         assert total(node, "orders") == total(node, "drinks") == placed
         node.kill9()
         node.launch()
-        wait_until(lambda: answers(node), START_DEADLINE_S, "an answer")
+        wait_until(lambda: answers(node), "an answer")
         answer = node.post("/orders", json=order_body())
-    log = node.data / "logs" / "crema.log"
-    wait_until(lambda: "raise data.mapBytesMax" in log.read_text(), LOOK_DEADLINE_S, "the line in the log")
+    await_log(node, "raise data.mapBytesMax")
     node.stop()
     node.settings["data.mapBytesMax"] = 64 * MIB
     node.start()

@@ -6,21 +6,20 @@ import socket
 
 import pytest
 
-from cluster import Cluster, back_up, leader_of_three_shards
-from crema import all_events, nothing_under_way, place, run, run_ok, wait_until
+from cluster import Cluster, answered, back_up, leader_of_three_shards
+from crema import all_events, await_metric, barrier, place, run, run_ok, wait_until
 
 
 def take(node, group, **parameters):
     """Returns a batch of order events, and its receipt. Waits out a leader change."""
-    answer = wait_until(lambda: node.get("/events", params={"group": group, "context": "order", **parameters}), 30, "a batch")
+    answer = answered(lambda: node.get("/events", params={"group": group, "context": "order", **parameters}))
+    assert answer.ok, answer.text
     assert answer.headers["Cache-Control"] == "no-store" and answer.headers["Content-Type"] == "application/x-ndjson"
     return [json.loads(line) for line in answer.text.splitlines()], answer.headers.get("Crema-Receipt")
 
 
 def acknowledge(node, group, receipt):
-    def status():
-        return node.post("/events/acknowledgements", json={"group": group, "receipt": receipt}).status_code
-    return wait_until(lambda: (said := status()) != 503 and said, 30, "an answer of the coordinator")
+    return answered(lambda: node.post("/events/acknowledgements", json={"group": group, "receipt": receipt})).status_code
 
 
 def read_to_the_end(node, group, **parameters):
@@ -35,9 +34,11 @@ def ids(events):
     return sorted(event["id"] for event in events)
 
 
+@pytest.mark.every_layout
 def test_a_group_gets_each_event_once_from_any_node(node, phone):
     for _ in range(20):
         place(node, phone)
+    barrier(node)
     assert sorted(read_to_the_end(node, "billing", size=2), key=lambda event: event["offset"]) == all_events(node, context="order")
 
 
@@ -54,7 +55,7 @@ def test_five_readers_share_the_work(make_node):
     node = make_node()
     for _ in range(60):
         place(node)
-    nothing_under_way(node)
+    barrier(node)
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
         shares = pool.map(lambda _: read_to_the_end(node, "billing", context=None, size=3), range(5))
         assert sorted((event for share in shares for event in share), key=lambda event: event["offset"]) == all_events(node)
@@ -69,7 +70,7 @@ def test_a_partition_has_one_reader_until_it_acknowledges(make_node):
     assert sorted(receipts) == list(range(1, 9)) and take(node, "billing") == ([], None)
     [group] = node.get("/actuator/groups").json()
     assert (group["lag"], group["members"]) == (9, [{"id": "till", "protocol": "http"}])
-    wait_until(lambda: "crema_feed_lag_events 9" in node.get("/actuator/prometheus").text)
+    await_metric(node, "crema_feed_lag_events 9")
     assert node.delete("/actuator/groups/billing", headers=node.as_manager).status_code == 409
     assert acknowledge(node, "billing", receipts[1]) == 204
     events, receipt = take(node, "billing")
@@ -97,7 +98,7 @@ def test_a_reader_that_leaves_any_node_while_it_waits_keeps_no_partition(tmp_pat
             left.shutdown(socket.SHUT_WR)
             number = place(node)
             assert b"Crema-Receipt" not in left.makefile("rb").read()
-        events, receipt = wait_until(lambda: (batch := take(node, "billing", waitMs=5000))[1] and batch, 60, "the batch that nobody got")
+        events, receipt = wait_until(lambda: (batch := take(node, "billing", waitMs=5000))[1] and batch, "the batch that nobody got")
         assert ids(events) == [number] and acknowledge(node, "billing", receipt) == 204
 
 
@@ -105,17 +106,17 @@ def test_an_offset_is_reported_as_committed_only_when_it_is_durable(make_node):
     node = make_node({"faults.enabled": "true", "http.managementToken": "secret"})
 
     def committed():
-        groups = wait_until(lambda: node.get("/actuator/groups", headers=node.as_manager), 30, "the groups").json()
+        groups = answered(lambda: node.get("/actuator/groups", headers=node.as_manager)).json()
         return sum(partition.get("committed", 0) for group in groups for partition in group["partitions"])
 
     place(node)
-    nothing_under_way(node)
+    barrier(node)
     _, receipt = take(node, "billing")
     slow_disk = {"target": "journal", "kind": "slow", "delayMinMs": 500, "delayMaxMs": 500}
     assert node.post("/actuator/faults", json=slow_disk, headers=node.as_manager).status_code == 201
     with concurrent.futures.ThreadPoolExecutor() as pool:
         pool.submit(acknowledge, node, "billing", receipt)  # the kill may interrupt it
-        wait_until(committed, 30, "the commit")
+        wait_until(committed, "the commit")
         node.kill9()
     node.start()
     assert committed() == 1

@@ -3,7 +3,7 @@
 import shutil
 
 from cluster import Cluster, an_order_in_each_shard, back_up, read_as_a_group
-from crema import nothing_under_way, place, run, run_ok, set_status
+from crema import barrier, place, run, run_ok, set_status
 
 
 def end_of(node):
@@ -17,7 +17,7 @@ def assert_is_lost(node, place_before):
 def test_a_restored_backup_has_a_history_of_its_own(make_node, tmp_path):
     node, copy = make_node(), make_node(started=False)
     path = f"/orders/{place(node)}"
-    nothing_under_way(node)
+    barrier(node)
     back_up(node, tmp_path / "backup")
     before, tag = end_of(node), node.get(path).headers["ETag"]
     run("restore", tmp_path / "backup", "--data", copy.data, check=True)

@@ -2,17 +2,17 @@
 
 import concurrent.futures
 import json
-import socket
 
 import pytest
 
-from crema import drink_of, id_of, mypages, order_body, place, set_status, sum_of, total, wait_until
+from crema import barrier, drink_of, id_of, mypages, order_body, place, set_status, sum_of, total
 
 
 def key(phone, name="k"):
     return {"Idempotency-Key": f"{name}-{phone}"}
 
 
+@pytest.mark.every_layout
 def test_the_same_key_and_body_give_the_first_answer_again(node, phone):
     first = node.post("/orders", json=order_body(phone), headers=key(phone))
     second = node.post("/orders", json=order_body(phone), headers=key(phone))
@@ -23,6 +23,7 @@ def test_the_same_key_and_body_give_the_first_answer_again(node, phone):
     assert len(found) == 1
 
 
+@pytest.mark.every_layout
 @pytest.mark.parametrize("status, body, media", [(400, b"", "json"), (400, b'{"phoneNu', "json"), (422, b"{}", "json"), (415, b"{}", "xml"),
                                                  (413, b" " * 70_000, "json")], ids=["empty", "cut", "invalid", "media", "large"])
 def test_a_damaged_retry_is_not_told_that_nothing_was_done(node, phone, status, body, media):
@@ -32,17 +33,20 @@ def test_a_damaged_retry_is_not_told_that_nothing_was_done(node, phone, status, 
         assert (refused.status_code, refused.json()["outcome"]) == (status, outcome)
 
 
+@pytest.mark.every_layout
 def test_a_refusal_under_an_unused_key_says_that_nothing_was_done(node, phone):
     refused = node.patch(f"/orders/{place(node, phone)}", json={"status": "OrderCanceled"}, headers={"If-Match": '"999"', **key(phone)})
     assert (refused.status_code, refused.json()["outcome"]) == (412, "not-done")
 
 
+@pytest.mark.every_layout
 def test_another_key_is_another_order(node, phone):
     first = node.post("/orders", json=order_body(phone), headers=key(phone, "a"))
     second = node.post("/orders", json=order_body(phone), headers=key(phone, "b"))
     assert first.headers["Location"] != second.headers["Location"]
 
 
+@pytest.mark.every_layout
 @pytest.mark.parametrize("spelled", [
     '{{ "amt": 1000, "qty": 2,\n"productName": "coffee", "phoneNumber": "{0}" }}',
     '{{"phoneNumber":"{0}","productName":"coff\\u0065e","qty":2.0,"amt":1e3}}',
@@ -56,7 +60,6 @@ def test_a_key_compares_what_was_asked_not_how_it_was_spelled(node, phone, spell
     assert again.headers["Location"] == first.headers["Location"]
 
 
-@pytest.mark.one_shard
 def test_a_key_with_another_value_in_any_field_is_422(node, phone):
     assert node.post("/orders", json=order_body(phone), headers=key(phone)).status_code == 201
     for field, value in [("qty", 9), ("amt", 1), ("productName", "other"), ("phoneNumber", phone + "0")]:
@@ -65,7 +68,7 @@ def test_a_key_with_another_value_in_any_field_is_422(node, phone):
 
 
 def test_several_keys_are_refused_and_nothing_is_done(node, phone):
-    with socket.create_connection(("127.0.0.1", node.port), timeout=20) as s:
+    with node.connect() as s:
         body = json.dumps(order_body(phone)).encode()
         s.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Type: application/json\r\nIdempotency-Key: a\r\n"
                   b"idempotency-key: a\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
@@ -74,6 +77,7 @@ def test_several_keys_are_refused_and_nothing_is_done(node, phone):
     assert node.get(f"/orders/search/findByPhoneNumber?phoneNumber={phone}").json()["_embedded"]["orders"] == []
 
 
+@pytest.mark.every_layout
 def test_a_patch_under_a_key_is_answered_as_the_first_time(node, phone):
     drink = drink_of(node, place(node, phone))
     first = set_status(node, f"/drinks/{drink}", "Receipted", headers=key(phone))
@@ -83,7 +87,6 @@ def test_a_patch_under_a_key_is_answered_as_the_first_time(node, phone):
     assert node.get(f"/drinks/{drink}").json()["status"] == "Made"
 
 
-@pytest.mark.one_microservice
 def test_one_key_on_two_paths_is_422(node, phone):
     drink = drink_of(node, place(node, phone))
     assert set_status(node, f"/drinks/{drink}", "Receipted", headers=key(phone)).status_code == 200
@@ -104,13 +107,14 @@ def test_the_longest_key_is_taken(node, phone):
     assert node.post("/orders", json=order_body(phone), headers=headers).headers["Location"] == first.headers["Location"]
 
 
+@pytest.mark.every_layout
 def test_concurrent_requests_with_one_key_make_one_order(node, phone):
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
         answers = list(pool.map(lambda _: node.post("/orders", json=order_body(phone, amt=10), headers=key(phone)), range(32)))
     assert {a.status_code for a in answers} == {201}
     assert len({a.headers["Location"] for a in answers}) == 1
     order_id = id_of(answers[0].headers["Location"])
-    wait_until(lambda: mypages(node, phone), what="mypages")
+    barrier(node)
     assert [row["orderId"] for row in mypages(node, phone)] == [order_id]
     month = answers[0].json()["createTime"][:7].replace("-", "")
     assert sum_of(node, phone, month) == 10
@@ -154,6 +158,7 @@ def test_with_the_setting_a_change_without_a_key_is_refused(make_node, phone):
     strict.context("drink").stop()  # operators need none
 
 
+@pytest.mark.every_layout
 def test_the_etag_changes_with_the_resource_and_only_then(node):
     order_id = place(node)
     path = f"/orders/{order_id}"
@@ -165,6 +170,7 @@ def test_the_etag_changes_with_the_resource_and_only_then(node):
     assert node.get(path).headers["ETag"] == canceled.headers["ETag"]
 
 
+@pytest.mark.every_layout
 def test_if_none_match_gives_304_without_a_body(node):
     order_id = place(node)
     path = f"/orders/{order_id}"
@@ -178,6 +184,7 @@ def test_if_none_match_gives_304_without_a_body(node):
     assert node.get(path, headers={"If-None-Match": tag}).status_code == 200
 
 
+@pytest.mark.every_layout
 def test_if_match_lets_the_present_version_pass_and_no_other(node):
     order_id = place(node)
     path = f"/orders/{order_id}"
@@ -189,6 +196,7 @@ def test_if_match_lets_the_present_version_pass_and_no_other(node):
     assert set_status(node, path, "OrderCanceled", headers={"If-Match": "*"}).status_code == 200
 
 
+@pytest.mark.every_layout
 def test_of_two_baristas_with_one_etag_one_wins(node):
     drink = drink_of(node, place(node))
     tag = node.get(f"/drinks/{drink}").headers["ETag"]

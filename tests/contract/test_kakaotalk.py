@@ -2,8 +2,12 @@
 
 import pytest
 
-from crema import place, wait_until
+from crema import barrier, place, wait_until
 from sandbox import KAKAO_KEY
+
+
+def await_second_try(sandbox):
+    wait_until(lambda: len(sandbox.requests()) >= 2, "a second try")
 
 
 @pytest.mark.every_layout
@@ -11,9 +15,10 @@ def test_kakaotalk_gets_each_notification_once_though_answers_are_lost(make_node
     sandbox.faults(loseAnswers=1)
     node = make_node({**sandbox.settings("kakaotalk"), "kakaotalk.templates": "Ordered=THANKS", "kakaotalk.retryMinMs": 20, "kakaotalk.retryMaxMs": 100})
     number = place(node, "010-1234-5678")
-    wait_until(lambda: len(sandbox.requests()) >= 2, what="a second try")
+    await_second_try(sandbox)
     sandbox.faults()
-    wait_until(lambda: not node.get("/actuator/calls").json()["calls"], what="the call's end")
+    barrier(node)
+    assert node.get("/actuator/calls").json()["calls"] == []
     [message] = sandbox.messages()
     assert (message["templateCode"], message["recipientNo"], message["templateParameter"]["number"]) == ("THANKS", "01012345678", str(number))
     assert node.get("/actuator/deadletters").json() == []
@@ -25,7 +30,8 @@ def test_the_key_is_not_stored_logged_or_shown(make_node, sandbox, tmp_path):
     sandbox.faults(loseAnswers=1)
     node = make_node({**settings, "log.level": "debug"})
     number = place(node)
-    wait_until(sandbox.messages, what="a message")
+    await_second_try(sandbox)
+    assert sandbox.messages()
     shown = {path: node.get(path).content for path in ("/actuator/calls", "/actuator/outbox", "/actuator/settings", f"/orders/{number}/trace")}
     node.kill9()
     shown.update({file: file.read_bytes() for file in (node.output, *node.data.rglob("*")) if file.is_file()})

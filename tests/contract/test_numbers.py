@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from crema import run, wait_until
+from crema import barrier, run
 from resources import create, find, refused
 
 SYSTEM = "breakfast"
@@ -24,8 +24,9 @@ def amount_of_order(node, price, qty):
     catalog = int(offer(node, price, stock=str(qty)).headers["Location"].rsplit("/", 1)[1])
     customer, _ = create(node, "/customers", {"name": "Kim"})
     order, _ = create(node, "/orders", {"qty": qty, "foodcaltalogid": catalog, "customerid": customer})
-    pay = wait_until(lambda: find(node, "pays", "findByOrderid", orderid=order), what="the payment")
-    text = node.get(f"/pays/{next(iter(pay))}").text
+    barrier(node)
+    [pay] = find(node, "pays", "findByOrderid", orderid=order)
+    text = node.get(f"/pays/{pay}").text
     return str(json.loads(text, parse_float=str)["amount"])
 
 

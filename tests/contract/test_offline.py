@@ -1,4 +1,4 @@
-"""Given a damaged data directory or an invalid target point, offline commands exit within seconds with a helpful message."""
+"""Given a damaged data directory or an invalid target point, offline commands exit with a helpful message."""
 
 import json
 import os
@@ -7,10 +7,8 @@ import shutil
 
 import pytest
 
-from crema import Node, nothing_under_way, place, run, wait_until
+from crema import Node, await_path, barrier, place, run
 from erasure import unpack
-
-DEADLINE_S = 20
 
 
 @pytest.fixture(scope="module")
@@ -20,7 +18,7 @@ def data(tmp_path_factory):
     node.start()
     for _ in range(60):
         place(node)
-    nothing_under_way(node)
+    barrier(node)
     assert node.post("/actuator/backup", json={"directory": str(node.data.parent / "backup")}).status_code == 200
     node.stop()
     return node.data
@@ -36,12 +34,8 @@ def cut(data, tmp_path):
     return copy
 
 
-def crema(*arguments):
-    return run(*arguments, timeout=DEADLINE_S)
-
-
 def test_verify_of_a_cut_file_names_the_places(cut):
-    said = crema("verify", "--data", cut)
+    said = run("verify", "--data", cut)
     assert said.returncode == 1, said.stderr
     assert re.search(r"^FAULT: Page \d+ of .* is beyond the end of the file, which was truncated\.$", said.stdout, re.MULTILINE), said.stdout
     assert "nothing else was checked" in said.stdout and "crema recover" in said.stdout
@@ -49,7 +43,7 @@ def test_verify_of_a_cut_file_names_the_places(cut):
 
 
 def test_verify_of_a_cut_file_as_json(cut):
-    said = crema("verify", "--data", cut, "--json")
+    said = run("verify", "--data", cut, "--json")
     assert said.returncode == 1, said.stderr
     report = json.loads(said.stdout)
     assert report["clean"] is False and report["readable"] is False
@@ -59,13 +53,13 @@ def test_verify_of_a_cut_file_as_json(cut):
 
 def test_verify_of_a_cut_file_that_is_to_be_mended_writes_nothing(cut):
     before = (cut / "data.mdb").read_bytes()
-    said = crema("verify", "--rebuild-views", "--data", cut)
+    said = run("verify", "--rebuild-views", "--data", cut)
     assert said.returncode == 1 and "FAULT: Page " in said.stdout, said.stderr
     assert (cut / "data.mdb").read_bytes() == before
 
 
 def test_verify_of_a_whole_directory_as_json(data):
-    report = json.loads(crema("verify", "--data", data, "--json").stdout)
+    report = json.loads(run("verify", "--data", data, "--json").stdout)
     assert report["clean"] is True and report["readable"] is True
     assert report["faultsTotal"] == 0 and report["faults"] == [] and report["advice"] == ""
     assert report["records"] >= 240
@@ -76,28 +70,28 @@ def test_a_file_cut_anywhere_ends_with_a_word(data, tmp_path, per_mille):
     copy, to = tmp_path / "copy", tmp_path / "to"
     unpack(data.parent / "backup", copy)
     os.truncate(copy / "data.mdb", (copy / "data.mdb").stat().st_size * per_mille // 1000)
-    verified = crema("verify", "--data", copy)
+    verified = run("verify", "--data", copy)
     assert verified.returncode == 1
     assert verified.stdout.startswith("FAULT: Page ") or verified.stderr.startswith("crema: "), (verified.stdout, verified.stderr)
-    restored = crema("restore", copy, "--data", to)
+    restored = run("restore", copy, "--data", to)
     if "rebuilds everything else" in verified.stdout:
-        assert restored.returncode == 0 and crema("verify", "--data", to).returncode == 0, restored.stderr
+        assert restored.returncode == 0 and run("verify", "--data", to).returncode == 0, restored.stderr
     else:
         assert restored.returncode == 1 and restored.stderr.startswith("crema: "), restored.stderr
         assert not to.exists()
 
 
 def test_a_target_that_is_not_in_the_journal_is_refused_with_the_range(data, tmp_path):
-    last = json.loads(crema("verify", "--data", data, "--json").stdout)["lastOffset"]
+    last = json.loads(run("verify", "--data", data, "--json").stdout)["lastOffset"]
     for target in ("99999999", "0"):
-        said = crema("restore", data, "--data", tmp_path / "to", "--to", target)
+        said = run("restore", data, "--data", tmp_path / "to", "--to", target)
         assert said.returncode == 1
         assert f"--to {target} is not an event of this journal: offsets are from 1 to {last}" in said.stderr
     assert not (tmp_path / "to").exists()
 
 
 def test_a_number_of_seconds_is_told_how_a_time_is_written(data, tmp_path):
-    said = crema("restore", data, "--data", tmp_path / "to", "--to", "1614225600")
+    said = run("restore", data, "--data", tmp_path / "to", "--to", "1614225600")
     assert said.returncode == 1
     assert "a time is written as 2021-02-25T04:00:00.000" in said.stderr
     assert not (tmp_path / "to").exists()
@@ -105,7 +99,7 @@ def test_a_number_of_seconds_is_told_how_a_time_is_written(data, tmp_path):
 
 def test_a_time_outside_the_journal_is_refused_with_the_range(data, tmp_path):
     for target, why in (("2001-02-25T04:00:00Z", "is before the first record"), ("2999-02-25T04:00:00Z", "is in the future")):
-        said = crema("restore", data, "--data", tmp_path / "to", "--to", target)
+        said = run("restore", data, "--data", tmp_path / "to", "--to", target)
         assert said.returncode == 1
         assert why in said.stderr and re.search(r"the records are from 20\S+ to 20\S+", said.stderr), said.stderr
     assert not (tmp_path / "to").exists()
@@ -114,15 +108,15 @@ def test_a_time_outside_the_journal_is_refused_with_the_range(data, tmp_path):
 def test_a_dry_run_says_what_a_restore_does_and_writes_nothing(data, tmp_path):
     to = tmp_path / "to"
     before = sorted(p.name for p in data.iterdir())
-    planned = crema("restore", data, "--data", to, "--to", "1", "--dry-run")  # the first order, whose chain is restored whole
+    planned = run("restore", data, "--data", to, "--to", "1", "--dry-run")  # the first order, whose chain is restored whole
     assert planned.returncode == 0, planned.stderr
     assert planned.stdout.startswith("would restore ") and "the last event kept is 3," in planned.stdout
     assert not to.exists()
     assert sorted(p.name for p in data.iterdir()) == before
-    done = crema("restore", data, "--data", to, "--to", "1")
+    done = run("restore", data, "--data", to, "--to", "1")
     assert done.returncode == 0, done.stderr
     assert done.stdout.split(": ", 1)[1] == planned.stdout.removeprefix("would restore ")
-    assert crema("verify", "--data", to).returncode == 0
+    assert run("verify", "--data", to).returncode == 0
 
 
 def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
@@ -135,13 +129,13 @@ def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
         with open(copy / "data.mdb", "r+b") as file:
             file.seek(page * 4096)
             file.write(bytes(4096))
-        report = json.loads(crema("verify", "--data", copy, "--json").stdout)
+        report = json.loads(run("verify", "--data", copy, "--json").stdout)
         tried += 1
         if not report["clean"] and "rebuilds everything else" in report["advice"]:
             to = tmp_path / f"to{page}"
-            said = crema("restore", copy, "--data", to)
+            said = run("restore", copy, "--data", to)
             assert said.returncode == 0, said.stderr
-            assert crema("verify", "--data", to).returncode == 0
+            assert run("verify", "--data", to).returncode == 0
             restored += 1
         shutil.rmtree(copy)
         if restored == 3:
@@ -153,7 +147,7 @@ def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     node = Node(tmp_path)
     node.start()
     orders = [place(node) for _ in range(40)]
-    nothing_under_way(node)
+    barrier(node)
     history = node.get("/events?from=end").headers["Crema-History"]
     node.kill9()
     segment = node.data / "log" / "0000000000000001.log"
@@ -164,19 +158,19 @@ def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     segment.write_bytes(spoilt)
 
     place_of_it = re.compile(re.escape(f"segment {segment} at offset ") + r"\d+")
-    for error in (node.refusal(), crema("verify", "--data", node.data).stderr):
+    for error in (node.refusal(), run("verify", "--data", node.data).stderr):
         assert place_of_it.search(error) and "'crema recover'" in error, error
     before = sorted(node.data.rglob("*"))
-    said = crema("recover", "--data", node.data)
+    said = run("recover", "--data", node.data)
     assert said.returncode == 1 and place_of_it.search(said.stdout) and "--yes" in said.stdout, said
     assert re.search(r"this directory: up to offset \d+, of 2", said.stdout)
     assert re.search(r"loses: the damaged commit, and \d+ later ones", said.stdout)
     assert segment.read_bytes() == spoilt and sorted(node.data.rglob("*")) == before
 
-    said = crema("recover", "--yes", "--data", node.data)
+    said = run("recover", "--yes", "--data", node.data)
     assert said.returncode == 0 and str(node.data / "replaced") in said.stdout, said
     assert (node.data / "replaced" / "log" / segment.name).read_bytes() == spoilt
-    assert "clean" in crema("verify", "--data", node.data).stdout
+    assert "clean" in run("verify", "--data", node.data).stdout
     node.start()
     kept = node.get("/orders").json()["page"]["totalElements"]
     assert 0 < kept < len(orders)
@@ -189,9 +183,9 @@ def test_a_log_that_lost_all_its_entries_is_not_taken_for_a_new_one(tmp_path):
     node = Node(tmp_path)
     node.start()
     place(node)
-    wait_until((node.data / "log" / "0000000000000002.log").exists, what="the segment that is made ahead")
+    await_path(node.data / "log" / "0000000000000002.log")  # the segment that is made ahead
     node.kill9()
     (node.data / "log" / "0000000000000001.log").unlink()
     assert "0000000000000002.log at offset 0, which has no entry" in node.refusal()
-    said = crema("recover", "--data", node.data)
+    said = run("recover", "--data", node.data)
     assert said.returncode != 0 and "--from" in said.stderr, said

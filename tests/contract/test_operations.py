@@ -7,10 +7,9 @@ import threading
 import pytest
 import requests
 
-from crema import BINARY, REPOSITORY, drink_of, nothing_under_way, order_body, place, run, total, wait_until
+from crema import BINARY, DEADLINE_S, REPOSITORY, await_spans, barrier, drink_of, order_body, place, run, total, wait_until
 
 
-@pytest.mark.one_process
 def test_health_shapes(node):
     body = node.get("/actuator/health").json()
     assert body["status"] == "UP" and body["groups"] == ["liveness", "readiness"] and isinstance(body["components"], dict) and body["components"]
@@ -30,39 +29,40 @@ def test_nothing_is_served_before_readiness(make_node):
 
     def ready():
         try:
-            answer = requests.get(node.base + "/actuator/health/readiness", timeout=2)
+            answer = requests.get(node.base + "/actuator/health/readiness", timeout=DEADLINE_S)
         except requests.RequestException:
             return False
         states.append((answer.status_code, answer.json()["status"]))
         return answer.status_code == 200
 
-    wait_until(ready, 30, "readiness", pause_s=0.001)
+    wait_until(ready, "readiness", pause_s=0.001)
     assert set(states[:-1]) <= {(503, "DOWN")} and states[-1] == (200, "UP")
     assert total(node, "orders") == 200
 
 
+@pytest.mark.timed
 def test_a_graceful_stop_finishes_what_is_in_flight(make_node):
-    node = make_node({"payment.slow.minMs": 4000, "payment.slow.maxMs": 4000, "http.drainIdleMs": 5000,
+    node = make_node({"payment.slow.minMs": 1500, "payment.slow.maxMs": 1500, "http.drainIdleMs": 5000,
                       "payment.bulkhead.callTimeoutMs": 20000, "runtime.askTimeoutMs": 20000, "runtime.requestTimeoutMs": 20000})
     watcher = requests.Session()
-    assert watcher.get(node.base + "/actuator/health/readiness", timeout=20).status_code == 200
+    assert watcher.get(node.base + "/actuator/health/readiness", timeout=DEADLINE_S).status_code == 200
     answers = []
     poster = threading.Thread(target=lambda: answers.append(node.post("/orders", json=order_body())))
     poster.start()
-    wait_until(lambda: re.search(r'"inFlight":\s*[1-9]', node.get("/actuator/circuitbreakers").text), what="the order is in flight")
+    wait_until(lambda: re.search(r'"inFlight":\s*[1-9]', node.get("/actuator/circuitbreakers").text), "the order is in flight")
     node.terminate()
 
     def down():
         # Uses an existing connection, because the listener closes immediately.
         try:
-            answer = watcher.get(node.base + "/actuator/health/readiness", timeout=5)
+            answer = watcher.get(node.base + "/actuator/health/readiness", timeout=DEADLINE_S)
         except requests.ConnectionError:
             return True
         assert answer.status_code == 503 or answer.headers.get("Connection", "").lower() != "close", "UP while draining"
         return answer.status_code == 503
 
-    wait_until(down, 5, "readiness DOWN", pause_s=0.005)
-    poster.join(20)
+    wait_until(down, "readiness DOWN", pause_s=0.005)
+    poster.join()
     assert [a.status_code for a in answers] == [201]
     assert answers[0].headers.get("Connection", "").lower() == "close"
     for idle in (watcher, node.session):  # otherwise the node waits http.drainIdleMs for them
@@ -93,7 +93,6 @@ def test_info(node):
     assert body["system"] == "cafeteria" and re.fullmatch(r"\d+\.\d+\.\d+.*", body["version"])
 
 
-@pytest.mark.one_process
 def test_prometheus_counts_requests_by_route_and_status(node):
     def metrics():
         answer = node.get("/actuator/prometheus")
@@ -116,7 +115,6 @@ def test_prometheus_counts_requests_by_route_and_status(node):
         assert line.startswith("#") or re.match(r'^[a-zA-Z_:][a-zA-Z0-9_:]*(\{.*\})? [-+0-9.eE]+(Inf|NaN)?$', line), line
 
 
-@pytest.mark.one_process
 def test_the_last_hour_of_figures(node):
     def figures(query=""):
         answer = node.get(f"/actuator/history{query}")
@@ -129,7 +127,7 @@ def test_the_last_hour_of_figures(node):
         steps = zip(*(series[name] for name in ("requests", "p50Ms", "p99Ms", "commitMs", "events", "memoryMB", "cpuPercent")))
         return any(all((value or 0) > 0 for value in step) for step in steps)
 
-    wait_until(has_a_step_with_an_order, 30, "a step with all figures", pause_s=0.5)
+    wait_until(has_a_step_with_an_order, "a step with all figures", pause_s=0.5)
     shown = figures()
     lengths = {len(values) for values in shown["series"].values()}
     assert shown["stepSeconds"] == 5 and len(lengths) == 1 and re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z", shown["to"])
@@ -157,6 +155,7 @@ def test_settings_are_shown_to_operators_and_no_secret_is(make_node):
     assert settings["http.managementToken"]["secret"] and set(settings["http.managementToken"]["value"]) == {"*"}
 
 
+@pytest.mark.every_layout
 def test_supervisors_are_listed(node):
     answer = node.get("/actuator/supervisors")
     assert answer.status_code == 200
@@ -178,7 +177,8 @@ def test_supervisors_are_listed(node):
 
 def test_traces(node):
     trace_id = node.post("/orders", json=order_body()).headers["traceparent"].split("-")[1]
-    wait_until(lambda: trace_id in node.get("/actuator/traces").text, what="the trace in the ring")
+    await_spans(node, trace_id, {"request"})
+    assert trace_id in node.get("/actuator/traces").text
     assert node.get(f"/actuator/traces/{trace_id}").status_code == 200
     assert node.get(f"/actuator/traces/{'0' * 32}").status_code == 404
 
@@ -199,6 +199,17 @@ def test_contexts_can_be_stopped_and_started(make_node):
     assert node.get("/actuator/contexts/drink/stop").status_code == 405
 
 
+@pytest.mark.every_layout
+def test_any_node_stops_a_context_in_all_shards(node):
+    node.context("drink").stop()
+    orders = [place(node, f"010{n:08}") for n in range(6)]
+    barrier(node, may_be_blocked=True)
+    waiting = node.get("/actuator/outbox", params={"context": "drink"}).json()["messages"]
+    node.context("drink").start()
+    assert {message["to"] for message in waiting} >= {f"drink/{order}" for order in orders}
+    assert all(drink_of(node, order) for order in orders)
+
+
 def test_a_stopped_context_is_still_stopped_for_the_customers_reads(make_node):
     """A stopped context handles no messages, but its stored data stays readable."""
     node = make_node()
@@ -215,7 +226,8 @@ def test_what_waits_for_a_stopped_context_is_listed_with_that_reason(make_node):
     assert node.get("/actuator/outbox").json() == {"messages": [], "more": 0}
     node.context("drink").stop()
     order_id = place(node)
-    waiting = wait_until(lambda: node.get("/actuator/outbox", params={"context": "drink"}).json()["messages"], what="the message on disk")
+    barrier(node, may_be_blocked=True)
+    waiting = node.get("/actuator/outbox", params={"context": "drink"}).json()["messages"]
     assert len(waiting) == 1 and waiting[0].pop("since").endswith("Z")
     assert waiting[0].pop("id") and waiting[0].pop("kind") == "message"
     assert waiting == [{"from": f"payment/{order_id}", "to": f"drink/{order_id}", "message": "make_drink", "state": "context stopped"}]
@@ -225,11 +237,9 @@ def test_what_waits_for_a_stopped_context_is_listed_with_that_reason(make_node):
     assert told.startswith("drink is stopped; start it: crema context start drink\n") and told.endswith(f"crema trace payment/{order_id}\n")
     node.context("drink").start()
     drink_of(node, order_id)
-    nothing_under_way(node)
     assert "No messages are waiting" in run("outbox", "--url", node.base).stdout
 
 
-@pytest.mark.one_shard
 def test_dead_letters_are_listed(node):
     answer = node.get("/actuator/deadletters")
     assert answer.status_code == 200 and answer.json() == []
@@ -246,6 +256,7 @@ def test_management_asks_for_its_token_where_one_is_set(make_node):
     assert "a-secret-of-the-house" not in node.output.read_text()
 
 
+@pytest.mark.every_layout
 @pytest.mark.parametrize("headers, status", [
     ({"X-Forwarded-For": "10.0.0.1"}, 403),  # clients of a local proxy do not count as local
     ({"Host": "rebound.example"}, 403),

@@ -1,6 +1,6 @@
 """All spellings of a phone number identify one customer."""
 
-from crema import all_rows, mypages, nothing_under_way, order_body, place, run, run_ok, wait_until
+from crema import all_rows, barrier, mypages, order_body, place, run, run_ok
 from people import People
 
 SPELLINGS = ["010-1234-5678", "01012345678", "010 1234 5678", "+82 10-1234-5678"]
@@ -20,8 +20,9 @@ def restore(source, target, *options):
 def test_all_spellings_are_stored_and_found_as_one(node):
     assert {node.post("/orders", json=order_body(spelling)).json()["phoneNumber"] for spelling in SPELLINGS} == {HERS}
     assert sums(node) == [(HERS, 4000)]
+    barrier(node)
     for spelling in SPELLINGS:
-        wait_until(lambda: len(mypages(node, spelling)) == 4, what=f"four orders of {spelling}")
+        assert len(mypages(node, spelling)) == 4
     refused = node.post("/orders", json=order_body("abc"))
     assert (refused.status_code, refused.json()["field"]) == (422, "phoneNumber") and "such as" in refused.json()["detail"]
 
@@ -32,13 +33,14 @@ def test_a_token_in_any_spelling_shows_only_her_orders(make_node, tmp_path):
     her, other = ({"Authorization": "Bearer " + people.token("customer", phoneNumber=number)} for number in ("+821012345678", OTHERS))
     place(node, "010.1234.5678", her)
     place(node, OTHERS, other)
+    barrier(node, headers={"Authorization": "Bearer " + people.token("operator")})
 
     def found(spelling):
         answer = node.get("/mypages/search/findByPhoneNumber", params={"phoneNumber": spelling}, headers=her)
         return [row["id"] for row in answer.json()] if answer.ok else answer.status_code
 
     for spelling in SPELLINGS:
-        wait_until(lambda: found(spelling) == [1], what=f"her order by {spelling}")
+        assert found(spelling) == [1]
     assert found(OTHERS) == found("abc") == 403
     assert [node.get(f"/orders/{n}", headers=her).status_code for n in (1, 2)] == [200, 404]
 
@@ -66,5 +68,5 @@ def test_the_country_is_fixed_by_the_first_order_also_after_a_restore(make_node)
 def test_an_erasure_reads_numbers_by_the_country_of_the_data(make_node):
     node = make_node({"phone.country": "US"})
     place(node, "(201) 555-0123")
-    nothing_under_way(node)
+    barrier(node)
     assert run("forget", "phoneNumber=+1 201 555 0123", "--url", node.base).returncode == 0

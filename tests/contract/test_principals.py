@@ -5,7 +5,7 @@ import json
 import pytest
 
 from cluster import Cluster, answered
-from crema import id_of, order_body, run, wait_until
+from crema import barrier, id_of, order_body, run
 from people import People
 
 PHONE = "01012345678"
@@ -17,11 +17,9 @@ def bearer(token):
 
 
 def events(node, path, headers):
-    def read():
-        answer = answered(lambda: node.get(path, headers=headers))
-        return answer.ok and [json.loads(line) for line in answer.text.splitlines()]
-
-    return wait_until(read, what=path)
+    answer = answered(lambda: node.get(path, headers=headers))
+    assert answer.ok and answer.text, (path, answer.text)
+    return [json.loads(line) for line in answer.text.splitlines()]
 
 
 def test_every_node_records_the_sender_and_shows_it_only_to_managers(tmp_path):
@@ -33,7 +31,7 @@ def test_every_node_records_the_sender_and_shows_it_only_to_managers(tmp_path):
         for name, node in cluster.start().nodes.items():
             placed = answered(lambda: node.post("/orders", json=order_body(PHONE), headers=kim | {"Idempotency-Key": name}))
             number = id_of(placed.headers["Location"])
-            events(node, f"/drinks/{number}/events", manager)
+            barrier(node)
             assert node.patch(f"/drinks/{number}", json={"status": "Receipted"}, headers=barista).ok
             assert [e["principal"] for e in events(node, f"/drinks/{number}/events", manager)] == [KIM, {"kind": "key", "id": "till-3"}]
 

@@ -11,18 +11,14 @@ import time
 import pytest
 import requests
 
-from crema import order_body, place, total, wait_until
-
-
-def readiness(node):
-    return node.get("/actuator/health/readiness", timeout=5).status_code
+from crema import DEADLINE_S, await_log, await_text, order_body, place, total, wait_until
 
 
 def launch(node, **options):
     """Launches the process without Node's output redirection."""
     assert node.process is None
     node.process = subprocess.Popen(node.command(), **options)
-    wait_until(node.is_ready_or_dead, 30, "readiness")
+    node.await_ready()
 
 
 def test_a_crash_prints_its_stack(make_node):
@@ -77,12 +73,11 @@ def test_sighup_takes_a_new_token_from_its_file(make_node, tmp_path):
     may = lambda token: node.get("/actuator/contexts", headers={"Authorization": f"Bearer {token}"}).status_code == 200
     assert may("first") and not may("second")
     file.write_text("second\n")
-    node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: may("second"), what="the new token")
+    node.reload(lambda: may("second"))
     assert not may("first")
     file.write_text("")
     node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: "is empty" in node.tail(), what="a line about the empty file")
+    await_log(node, "is empty")
     assert may("second")
     place(node)
     node.stop()
@@ -99,20 +94,20 @@ def test_sighup_opens_the_log_files_anew(make_node):
         place(node, phone)
         node.get(f"/nothing-of-{phone}")
 
-    def all_hold(files, phone):
-        return all(file.exists() and phone in file.read_text() for file in files.values())
+    def await_lines(files, phone):
+        for file in files.values():
+            await_text(file, phone)
 
     leave_lines("01000000001")
-    wait_until(lambda: all_hold(logs, "01000000001"), what="the first lines")
+    await_lines(logs, "01000000001")
     for name, file in logs.items():
         file.rename(moved[name])
     leave_lines("01000000002")
-    wait_until(lambda: all_hold(moved, "01000000002"), what="lines in the files that were moved")
+    await_lines(moved, "01000000002")
     assert not any(file.exists() for file in logs.values())
-    node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: all(file.exists() for file in logs.values()), what="new files")
+    node.reload(lambda: all(file.exists() for file in logs.values()))
     leave_lines("01000000003")
-    wait_until(lambda: all_hold(logs, "01000000003"), what="lines in the new files")
+    await_lines(logs, "01000000003")
     for name, file in logs.items():
         assert "01000000001" in moved[name].read_text() and "01000000003" not in moved[name].read_text()
         assert "01000000001" not in file.read_text() and "01000000002" not in file.read_text()
@@ -123,7 +118,7 @@ def test_the_access_log_does_not_say_whom_somebody_has_searched(make_node):
     node = make_node()
     assert node.get("/mypages/search/findByPhoneNumber?phoneNumber=01000000001").status_code == 200
     log = node.data / "logs" / "access.log"
-    wait_until(lambda: log.exists() and "/mypages/search/findByPhoneNumber?phoneNumber=***" in log.read_text(), what="the search in the log")
+    await_text(log, "/mypages/search/findByPhoneNumber?phoneNumber=***")
     assert "01000000001" not in log.read_text()
 
 
@@ -141,13 +136,12 @@ def test_an_empty_secret_file_stops_the_start_with_one_line(make_node, tmp_path)
 
 def test_told_to_stop_a_node_says_so_to_its_probes_before_the_door_closes(make_node):
     node = make_node({"http.drainDelayMs": 60000})
-    node.terminate()
-    wait_until(lambda: readiness(node) == 503, what="readiness DOWN")
+    node.begin_to_stop()
     answer = node.post("/orders", json=order_body())
     assert answer.status_code == 201 and answer.headers["Connection"] == "close"
     assert node.get("/actuator/health/liveness").status_code == 200
     node.terminate()  # a second signal skips the delay
-    assert node.wait_for_exit(20) == 0
+    assert node.wait_for_exit() == 0
 
 
 def test_the_delay_of_a_stop_ends_by_itself(make_node):
@@ -162,13 +156,13 @@ def test_a_stop_with_too_few_descriptors_ends(make_node):
     node.output.touch()
     with open(node.output, "ab") as out:
         launch(node, stdout=out, stderr=out, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (64, 64)))
-    wait_until(lambda: "the file descriptor limit is too low for" in node.tail(), what="a warning at the start")
+    await_log(node, "the file descriptor limit is too low for")
     order_id = place(node)
     waiting = [socket.create_connection(("127.0.0.1", node.port)) for _ in range(100)]
-    wait_until(lambda: len(os.listdir(f"/proc/{node.process.pid}/fd")) >= 64, what="no descriptor left")
+    wait_until(lambda: len(os.listdir(f"/proc/{node.process.pid}/fd")) >= 64, "no descriptor left")
     node.terminate()
     try:
-        assert node.wait_for_exit(30) == 0
+        assert node.wait_for_exit() == 0
     finally:
         for s in waiting:
             s.close()
@@ -187,7 +181,7 @@ def test_a_node_that_starts_says_that_it_is_starting(make_node):
         def order():
             while not node.is_ready():
                 try:
-                    answer = requests.post(node.base + "/orders", json=order_body(), timeout=5)
+                    answer = requests.post(node.base + "/orders", json=order_body(), timeout=DEADLINE_S)
                     told.append(answer.json().get("detail", ""))
                 except requests.ConnectionError:
                     pass
@@ -205,7 +199,7 @@ def test_a_node_is_ready_only_when_all_its_shards_have_started(make_node):
     for _ in range(20):
         node.stop()
         node.launch()
-        wait_until(node.is_ready_or_dead, 60, "readiness", pause_s=0)
+        wait_until(node.is_ready_or_dead, "readiness", pause_s=0)
         assert {context["state"] for context in node.get("/actuator/contexts").json()} == {"running"}
 
 
@@ -216,5 +210,5 @@ def test_a_node_on_one_core_has_as_few_threads_as_if_it_were_told_so_and_none_in
 
     on_one_core = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
     by_itself, told = (make_node(settings, prefix=on_one_core) for settings in ({}, {"runtime.threads": 1, "http.threads": 1}))
-    wait_until(lambda: len(threads_of(by_itself)) == len(threads_of(told)), what="the threads of the start have ended")
+    wait_until(lambda: len(threads_of(by_itself)) == len(threads_of(told)), "the threads of the start have ended")
     assert os.sched_getscheduler(by_itself.process.pid) == os.SCHED_BATCH

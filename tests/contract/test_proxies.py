@@ -15,7 +15,7 @@ import requests
 
 import extract
 from certificates import make_certificate
-from crema import ANSWER_DEADLINE_S, REPOSITORY, free_port, order_body, place, set_status, total, wait_until
+from crema import DEADLINE_S, REPOSITORY, await_listener, await_text, free_port, order_body, place, set_status, total, wait_until
 from people import People
 
 PAGE = REPOSITORY / "docs" / "operate" / "proxies.md"
@@ -53,7 +53,7 @@ class Proxy:
         self.output = directory / f"{kind}.out"
         with open(self.output, "wb") as out:
             self.process = subprocess.Popen(command, stdout=out, stderr=out, env={**os.environ, "PATH": os.environ["PATH"] + ":/usr/sbin"})
-        wait_until(self.answers, what=f"{kind} answers")
+        wait_until(self.answers, f"{kind} answers")
 
     def answers(self):
         assert self.process.poll() is None, self.output.read_text()
@@ -63,10 +63,10 @@ class Proxy:
             return False
 
     def request(self, method, path, **options):
-        return requests.request(method, self.base + path, timeout=ANSWER_DEADLINE_S, verify=str(self.certificate), **options)
+        return requests.request(method, self.base + path, timeout=DEADLINE_S, verify=str(self.certificate), **options)
 
     def connect(self):
-        plain = socket.create_connection(("127.0.0.1", self.port), timeout=ANSWER_DEADLINE_S)
+        plain = socket.create_connection(("127.0.0.1", self.port), timeout=DEADLINE_S)
         return ssl.create_default_context(cafile=self.certificate).wrap_socket(plain, server_hostname="127.0.0.1")
 
     def end(self):
@@ -111,12 +111,12 @@ def test_clients_need_tls_and_sign_in_and_their_forwarding_headers_are_dropped(m
     people = People(tmp_path)
     node = make_node({**people.settings, "http.trustedProxies": "127.0.0.1"})
     proxy = start_proxy(kind, of_page(FILES[kind]), node)
-    assert requests.get(proxy.plain_base, allow_redirects=False, timeout=ANSWER_DEADLINE_S).headers["Location"].startswith("https://")
+    assert requests.get(proxy.plain_base, allow_redirects=False, timeout=DEADLINE_S).headers["Location"].startswith("https://")
     claimed = {"X-Forwarded-For": "192.0.2.1", "X-Forwarded-Proto": "http", "X-Forwarded-Host": "other.example", "X-Forwarded-Port": "81",
                "X-Forwarded-Prefix": "/other", "Forwarded": "for=192.0.2.1;host=other.example"}
     assert proxy.request("GET", "/orders", headers=claimed).status_code == 401
     audit = node.data / "logs" / "audit.log"
-    wait_until(lambda: audit.exists() and "/orders" in audit.read_text(), what="the audit line")
+    await_text(audit, "/orders")
     assert "192.0.2.1" not in audit.read_text()
     placed = proxy.request("POST", "/orders", json=order_body(), headers={**claimed, "Authorization": f"Bearer {people.token('manager')}"})
     assert placed.headers["Location"] == proxy.base + "/orders/1"
@@ -131,6 +131,7 @@ def test_a_node_without_sign_in_refuses_what_the_proxy_forwards(make_node, start
     assert node.get(path).status_code == 200
 
 
+@pytest.mark.timed
 @as_told
 def test_a_slow_upload_is_waited_for_by_the_proxy(make_node, start_proxy, kind):
     node = make_node({**INSECURE, "http.requestReadTimeoutMs": 200})
@@ -183,7 +184,7 @@ def test_the_clusters_balancer_retries_a_keyed_write_whose_body_follows_its_head
         balancer = subprocess.Popen(["haproxy", "-f", REPOSITORY / "deploy" / "haproxy.cfg"], pass_fds=[listener.fileno()],
                                     env={"PATH": os.environ["PATH"] + ":/usr/sbin", **addresses})
         try:
-            with socket.create_connection(listener.getsockname(), ANSWER_DEADLINE_S) as client:
+            with socket.create_connection(listener.getsockname(), DEADLINE_S) as client:
                 client.sendall(b"POST /orders HTTP/1.1\r\nHost: x\r\nIdempotency-Key: k\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n")
                 assert client.recv(1000).startswith(b"HTTP/1.1 100")
                 client.sendall(b"{}")
@@ -220,13 +221,9 @@ def test_caddy_retries_a_chunked_order_whose_response_was_lost(make_node, tmp_pa
         (tmp_path / "Caddyfile").write_text("{\nadmin off\n}\n" + (text if buffers else re.sub("request_buffers.*", "", text)))
         caddy = subprocess.Popen([REPOSITORY / "build" / "caddy" / "bin" / "caddy", "run"], cwd=tmp_path, env={"HOME": str(tmp_path)})
 
-        def listens():
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", port)) == 0
-
         try:
-            wait_until(listens, what="Caddy listens")
-            answer = requests.post(f"http://127.0.0.1:{port}/orders", data=iter([json.dumps(order_body()).encode()]), timeout=ANSWER_DEADLINE_S,
+            await_listener(port)
+            answer = requests.post(f"http://127.0.0.1:{port}/orders", data=iter([json.dumps(order_body()).encode()]), timeout=DEADLINE_S,
                                    headers={"Content-Type": "application/json", "Idempotency-Key": "k"})
         finally:
             caddy.kill()

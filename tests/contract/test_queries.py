@@ -10,7 +10,7 @@ from urllib.parse import parse_qs, quote, urlsplit
 
 import pytest
 
-from crema import all_rows, embedded, id_of, make_random, place, set_status, wait_until
+from crema import all_rows, barrier, embedded, id_of, make_random, place, set_status
 from people import People
 
 COMPARISONS = {"": operator.eq, "[gt]": operator.gt, "[gte]": operator.ge, "[lt]": operator.lt, "[lte]": operator.le}
@@ -18,6 +18,10 @@ AMOUNTS = [1, 255, 256, 1000, 65536]  # few values, so that pages end within tie
 PRODUCTS = ["tea", "tea ", "teapot", "유자차 & 50%+[x]=?"]
 MINE, OTHERS = "01011111111", "01022222222"
 FINDER = "/orders/search/findByPhoneNumber?phoneNumber="
+
+
+def in_every_layout(value):
+    return pytest.param(value, marks=pytest.mark.every_layout)
 
 
 def ms_of(time):
@@ -62,6 +66,7 @@ def orders(node, placed):
     return {number: {**row, "createTime": ms_of(row["createTime"])} for number, row in all_rows(node, "orders")}
 
 
+@pytest.mark.every_layout
 @pytest.mark.parametrize("field", ["amt", "createTime", "qty"])
 def test_each_comparison_includes_or_excludes_its_bound(node, orders, field):
     values = sorted(row[field] for row in orders.values())
@@ -83,7 +88,7 @@ QUESTIONS = {
 
 
 @pytest.mark.parametrize("question", QUESTIONS)
-@pytest.mark.parametrize("sort", ["amt", "amt,desc", "createTime", "createTime,desc", "qty,desc", "id,desc"])
+@pytest.mark.parametrize("sort", ["amt", "amt,desc", "createTime", in_every_layout("createTime,desc"), in_every_layout("qty,desc"), "id,desc"])
 def test_next_prev_and_page_numbers_give_the_same_pages(node, orders, question, sort):
     field = sort.split(",")[0]
     expected = sorted((n for n, row in orders.items() if QUESTIONS[question](row)), key=lambda n: (orders[n].get(field, n), n), reverse="desc" in sort)
@@ -144,7 +149,7 @@ def forgeries(cursor):
             yield (forged + checksum.to_bytes(8, "little")).hex()
 
 
-@pytest.mark.parametrize("sort", ["amt", "amt,desc", "created,desc", "status"])
+@pytest.mark.parametrize("sort", ["amt", in_every_layout("amt,desc"), "created,desc", "status"])
 def test_a_forged_cursor_is_refused_or_stays_within_the_filters(node, placed, sort):
     url = f"/orders?productName=tea&amt[gte]=255&amt[lte]=1000&sort={sort}&size=4"
     matching = set(ids_in(*follow(node, url)))
@@ -155,7 +160,7 @@ def test_a_forged_cursor_is_refused_or_stays_within_the_filters(node, placed, so
 
 
 @pytest.mark.parametrize("link", ["next", "prev"])
-@pytest.mark.parametrize("sort", ["amt", "amt,desc", "createTime,desc", "created,desc", "id", "qty"])
+@pytest.mark.parametrize("sort", [in_every_layout("amt"), "amt,desc", "createTime,desc", in_every_layout("created,desc"), "id", "qty"])
 def test_no_row_is_missed_or_repeated_while_others_are_written(node, phone, sort, link):
     def write(n):
         return place(node, f"{phone[:-2]}{n:02}", product=phone, qty=1 + n % 2, amt=AMOUNTS[n % 5])
@@ -174,13 +179,16 @@ def test_no_row_is_missed_or_repeated_while_others_are_written(node, phone, sort
     assert [n for n in seen if n in before] == ids_in(*pages)[::1 if link == "next" else -1]
 
 
+@pytest.mark.every_layout
 def test_a_plain_array_has_its_cursors_in_the_link_header(node, phone):
     before = [place(node, phone) for _ in range(5)]
     url = f"/mypages/search/findByPhoneNumber?phoneNumber={phone}"
-    wait_until(lambda: len(node.get(url).json()) == 5, what="the view")
+    barrier(node)
+    assert len(node.get(url).json()) == 5
     first = node.get(f"{url}&size=2")  # the newest two
     place(node, phone)
-    wait_until(lambda: len(node.get(url).json()) == 6, what="the view")
+    barrier(node)
+    assert len(node.get(url).json()) == 6
     assert sorted(row["orderId"] for page in (first, *follow(node, link_of(first))) for row in page.json()) == sorted(before)
 
 

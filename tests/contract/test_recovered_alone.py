@@ -1,7 +1,7 @@
 """Nodes that keep running follow a shard that was recovered alone."""
 
 from cluster import Cluster, answered, place_with_key, read_as_a_group
-from crema import await_backup, nothing_under_way, run_ok, total, wait_until
+from crema import await_backup, barrier, run_ok, total, wait_until
 from lost_changes import losing_changes
 from microservices import Microservices
 
@@ -10,7 +10,7 @@ def place_all(node, first, count):
     phones = [f"010{first + n:08}" for n in range(count)]
     for phone in phones:
         place_with_key(node, phone)
-    nothing_under_way(node)
+    barrier(node)
     return phones
 
 
@@ -55,7 +55,7 @@ def test_all_shards_are_backed_up_in_the_new_history_of_the_first(make_node, tmp
     first.stop()
     run_ok("recover", "--yes", "--data", first.data, "--shard", 0)
     first.start()
-    wait_until(lambda: history_at(second) == history_at(first) != before, 30, "the new history")
+    wait_until(lambda: history_at(second) == history_at(first) != before, "the new history")
     cluster.wait_for_members(cluster.nodes)
     place_and_back_up(200)
     restored = make_node({"cluster.shards": 2}, started=False)

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from crema import all_events, embedded, run_ok, wait_until
+from crema import all_events, barrier, embedded, run_ok
 from samples import SYSTEMS
 
 VERSIONS = ["0.1"]
@@ -37,9 +37,9 @@ def expected(released, part):
 
 
 def check_rows(node, released):
+    barrier(node)  # a changed view is rebuilt
     for collection, rows in expected(released, "rows").items():
-        answer = wait_until(lambda: node.get(f"/{collection}"), what=f"the build of {collection}")  # a changed view is rebuilt
-        assert without_additions(embedded(answer, collection), rows) == rows, collection
+        assert without_additions(embedded(node.get(f"/{collection}"), collection), rows) == rows, collection
 
 
 def test_a_data_directory_serves_the_same_events_and_rows(make_node, released, system):

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from crema import order_body, place, set_status, wait_until
+from crema import barrier, order_body, place, set_status
 
 HAL, JSON = {"Accept": "application/hal+json"}, {"Accept": "application/json"}
 
@@ -50,11 +50,11 @@ def test_if_match_on_a_reading(node):
     assert node.get("/orders/99999999", headers={"If-Match": tag}).status_code == 404
 
 
-@pytest.mark.parametrize("path", ["/", "/orders", "/orders?size=1&sort=qty,desc", "/orders/search/findByPhoneNumber?phoneNumber=1", pytest.param("/mypages/1", marks=pytest.mark.one_shard),
+@pytest.mark.parametrize("path", ["/", "/orders", "/orders?size=1&sort=qty,desc", "/orders/search/findByPhoneNumber?phoneNumber=1", "/mypages/1",
                                   "/mypages/search/findByPhoneNumber?phoneNumber=1", "/profile/orders", "/openapi.json", "/problems/conflict"])
 def test_whatever_may_be_kept_can_be_asked_about(node, path):
-    number = place(node)
-    wait_until(lambda: node.get(f"/mypages/{number}").ok, what="the order's page")
+    place(node)
+    barrier(node)
     got = node.get(path)
     assert got.status_code == 200 and "no-cache" in listed(got, "Cache-Control")
     again = node.get(path, headers={"If-None-Match": got.headers["ETag"]})
@@ -72,7 +72,7 @@ def test_a_collection_that_changed_has_another_etag(node):
     assert node.get("/orders", headers={"If-None-Match": first}).status_code == 200
 
 
-@pytest.mark.parametrize("path", ["/orders", pytest.param("/orders/1", marks=pytest.mark.one_shard), "/", "/events", pytest.param("/mypages/1", marks=pytest.mark.one_shard)])
+@pytest.mark.parametrize("path", ["/orders", "/orders/1", "/", "/events", "/mypages/1"])
 def test_what_depends_on_accept_says_so_and_is_its_readers_own(node, path):
     place(node)
     got = node.get(path)

@@ -6,7 +6,7 @@ import pytest
 import requests
 
 from cluster import Cluster
-from crema import by_order, drink_of, embedded, id_of, mypages, order_body, place, set_status, sum_of, wait_until
+from crema import DEADLINE_S, barrier, by_order, drink_of, embedded, id_of, mypages, order_body, place, set_status, sum_of
 
 HAL = "application/hal+json;charset=UTF-8"
 JSON = "application/json;charset=UTF-8"
@@ -27,6 +27,7 @@ def same_type(answer, expected):
     assert answer.headers["Content-Type"].replace(" ", "").lower() == expected.lower()
 
 
+@pytest.mark.every_layout
 def test_post_answers_201_with_location_and_the_resource(node, phone):
     answer = node.post("/orders", json=order_body(phone, qty=2, amt=1000))
     assert answer.status_code == 201
@@ -45,6 +46,7 @@ def test_ids_on_a_fresh_node_are_1_2_3(make_node):
     assert [place(fresh) for _ in range(20)] == list(range(1, 21))
 
 
+@pytest.mark.every_layout
 def test_get_answers_what_post_answered(node, phone):
     created = node.post("/orders", json=order_body(phone))
     answer = node.get(created.headers["Location"])
@@ -82,10 +84,11 @@ def test_no_resource_body_has_an_id(node, phone):
     order_id = place(node, phone)
     drink_of(node, order_id)
     for collection in COLLECTIONS - {"mypages"}:
-        rows = wait_until(lambda: embedded(node.get(f"/{collection}"), collection), what=collection)
-        assert all("id" not in row for row in rows), collection
+        rows = embedded(node.get(f"/{collection}"), collection)
+        assert rows and all("id" not in row for row in rows), collection
 
 
+@pytest.mark.every_layout
 def test_a_page_has_its_member_and_links(node):
     for _ in range(5):
         place(node)
@@ -185,6 +188,7 @@ def test_a_finder_that_finds_nothing_answers_an_empty_array(node):
     assert body["_links"]["self"]["href"] == f"{node.base}/payments/search/findByOrderId?orderId=88888888"
 
 
+@pytest.mark.every_layout
 def test_finders_see_what_the_answer_before_wrote(node, phone):
     order_id = place(node, phone, amt=700)
     found = embedded(node.get(f"/orders/search/findByPhoneNumber?phoneNumber={phone}"), "orders")
@@ -209,20 +213,23 @@ def test_finder_parameters_are_percent_decoded(node, phone):
     assert len(embedded(node.get("/orders/search/findByPhoneNumber", params={"phoneNumber": odd}), "orders")) == 1
 
 
+@pytest.mark.every_layout
 def test_views_follow(node, phone):
     order_id = place(node, phone, amt=400)
-    page = wait_until(lambda: mypages(node, phone), what="mypages")
+    barrier(node)
+    page = mypages(node, phone)
     assert page == [{"id": page[0]["id"], "orderId": order_id, "phoneNumber": phone, "productName": "coffee", "qty": 2, "amt": 400, "status": "Ordered"}]
-    info = wait_until(lambda: by_order(node, "orderinfos", order_id), what="orderinfos")[0]
+    [info] = by_order(node, "orderinfos", order_id)
     assert {k for k in info if k != "_links"} == {"orderId", "phoneNumber", "productName", "qty", "status"}
-    ledger = wait_until(lambda: embedded(node.get(f"/salePages/search/findByPhoneNumber?phoneNumber={phone}"), "salePages"), what="salePages")
+    ledger = embedded(node.get(f"/salePages/search/findByPhoneNumber?phoneNumber={phone}"), "salePages")
     assert len(ledger) == 1 and ledger[0]["amt"] == ledger[0]["sumAmt"] == 400 and ledger[0]["orderId"] == order_id
     assert set(ledger[0]["_links"]) == {"self", "salePage"}
 
 
+@pytest.mark.every_layout
 def test_orderinfos_are_read_from_the_drinks(node, phone):
     first, second = place(node, phone), place(node, phone)
-    wait_until(lambda: by_order(node, "drinks", first) and by_order(node, "drinks", second), what="the drinks")
+    barrier(node)
     assert node.patch(f"/drinks/{second}", json={"status": "Receipted"}).ok
     info = node.get(f"/orderinfos/{second}").json()
     assert info["status"] == "Receipted" and "createTime" not in info
@@ -234,15 +241,18 @@ def test_orderinfos_are_read_from_the_drinks_of_other_nodes(tmp_path):
     with Cluster(tmp_path, settings={"cluster.shards": 3, "cluster.replicas": 1}) as cluster:
         nodes = list(cluster.start().nodes.values())
         number = place(nodes[0], "01012345678")
+        barrier(nodes[0])
         for node in nodes:
-            found = wait_until(lambda: by_order(node, "orderinfos", number), what="orderinfos")
+            found = by_order(node, "orderinfos", number)
             assert found == [node.get(f"/orderinfos/{number}").json()] == embedded(node.get("/orderinfos?status=PaymentApproved"), "orderinfos")
             assert (found[0]["qty"], found[0]["status"]) == (2, "PaymentApproved")
 
 
+@pytest.mark.every_layout
 def test_mypages_by_phone_number_is_a_plain_array_oldest_first_with_pages_going_back(node, phone):
     orders = [place(node, phone, amt=amt) for amt in range(5)]
-    wait_until(lambda: len(mypages(node, phone)) == 5, what="mypages")
+    barrier(node)
+    assert len(mypages(node, phone)) == 5
     answer = node.get(f"/mypages/search/findByPhoneNumber?phoneNumber={phone}")
     same_type(answer, JSON)
     assert [row["orderId"] for row in answer.json()] == orders
@@ -252,28 +262,31 @@ def test_mypages_by_phone_number_is_a_plain_array_oldest_first_with_pages_going_
     assert mypages(node, "nobody") == []
 
 
+@pytest.mark.every_layout
 def test_barista_patches_and_the_page_follows(node, phone):
     order_id = place(node, phone)
     drink = drink_of(node, order_id)
     for status in ("Receipted", "Made"):
         answer = set_status(node, f"/drinks/{drink}", status)
         assert answer.status_code == 200 and answer.json()["status"] == status
-        wait_until(lambda: [p["status"] for p in mypages(node, phone)] == [status], what=status)
+        barrier(node)
+        assert [p["status"] for p in mypages(node, phone)] == [status]
 
 
+@pytest.mark.every_layout
 def test_cancel_takes_everything_back(node, phone):
     order_id = place(node, phone, amt=900)
     kept = place(node, phone, amt=50)
     drink_of(node, order_id)
     answer = set_status(node, f"/orders/{order_id}", "OrderCanceled")
     assert answer.status_code == 200 and answer.json()["status"] == "OrderCanceled"
-    wait_until(lambda: node.get(f"/payments/{order_id}").json()["status"] == "PaymentCanceled", what="PaymentCanceled")
+    barrier(node)
+    assert node.get(f"/payments/{order_id}").json()["status"] == "PaymentCanceled"
     assert node.get(f"/drinks/{order_id}").json()["status"] == "DrinkCanceled"
     month = node.get(f"/orders/{order_id}").json()["createTime"][:7].replace("-", "")
-    wait_until(lambda: sum_of(node, phone, month) == 50, what="the sum without the canceled order")
-    wait_until(lambda: [p["status"] for p in mypages(node, phone)] == ["OrderCanceled", "Ordered"], what="mypages")
-    ledger = wait_until(lambda: (lambda rows: rows if len(rows) == 3 else None)(
-        embedded(node.get(f"/salePages/search/findByPhoneNumber?phoneNumber={phone}"), "salePages")), what="the ledger")
+    assert sum_of(node, phone, month) == 50
+    assert [p["status"] for p in mypages(node, phone)] == ["OrderCanceled", "Ordered"]
+    ledger = embedded(node.get(f"/salePages/search/findByPhoneNumber?phoneNumber={phone}"), "salePages")
     assert [(r["orderId"], r["amt"], r["sumAmt"]) for r in ledger] == [(order_id, 900, 900), (kept, 50, 950), (order_id, -900, 50)]
 
 
@@ -286,15 +299,17 @@ def test_canceling_twice_changes_nothing_the_second_time(node, phone):
     assert first.json() == second.json() and first.headers["ETag"] == second.headers["ETag"]
 
 
+@pytest.mark.every_layout
 def test_a_cancel_after_the_receipt_fails_and_everything_stays(node, phone):
     order_id = place(node, phone, amt=900)
     drink = drink_of(node, order_id)
     assert set_status(node, f"/drinks/{drink}", "Receipted").status_code == 200
     assert set_status(node, f"/orders/{order_id}", "OrderCanceled").status_code == 200
-    wait_until(lambda: node.get(f"/orders/{order_id}").json()["status"] == "Ordered", what="the order is Ordered again")
+    barrier(node)
+    assert node.get(f"/orders/{order_id}").json()["status"] == "Ordered"
     assert node.get(f"/payments/{order_id}").json()["status"] == "PaymentApproved"
     assert node.get(f"/drinks/{drink}").json()["status"] == "Receipted"
-    wait_until(lambda: [p["status"] for p in mypages(node, phone)] == ["Receipted"], what="mypages shows what it showed before")
+    assert [p["status"] for p in mypages(node, phone)] == ["Receipted"]
     month = node.get(f"/orders/{order_id}").json()["createTime"][:7].replace("-", "")
     assert sum_of(node, phone, month) == 900
 
@@ -322,7 +337,7 @@ def test_options_and_405_name_the_allowed_verbs(node, path, allowed):
 
 
 @pytest.mark.parametrize("path", ["/", "/orders", "/orders/{id}", "/orders/search", "/profile/orders", "/openapi.json",
-                                  pytest.param("/actuator/health", marks=pytest.mark.one_process)])
+                                  "/actuator/health"])
 def test_head_answers_as_get_without_a_body(node, path):
     path = path.format(id=place(node))
     got, head = node.get(path), node.request("HEAD", path)
@@ -347,8 +362,8 @@ def test_content_type_follows_accept(node, accept, expected):
     session.headers["Accept"] = accept
     headers = {} if accept is not None else {"Accept": None}
     for path in ("/orders", f"/orders/{place(node)}"):
-        same_type(session.get(node.base + path, headers=headers, timeout=20), expected)
-    created = session.post(node.base + "/orders", json=order_body(), headers=headers, timeout=20)
+        same_type(session.get(node.base + path, headers=headers, timeout=DEADLINE_S), expected)
+    created = session.post(node.base + "/orders", json=order_body(), headers=headers, timeout=DEADLINE_S)
     assert created.status_code == 201
     same_type(created, expected)
 

@@ -1,12 +1,11 @@
 """Whether a restore copies or replays, `verify` is clean and every list equals the original's."""
 
 import json
-import shutil
 
 import pytest
 
 from cluster import Cluster, back_up, leader_of_three_shards
-from crema import Node, all_rows, books_balance, nothing_under_way, place, run, set_status, wait_until
+from crema import Node, all_rows, barrier, books_balance, place, run, set_status
 from erasure import unpack
 
 LISTS = ("orders", "payments", "sales", "drinks", "mypages", "orderinfos", "salePages")
@@ -29,16 +28,11 @@ def fill_and_back_up(node, backup):
     orders = order_each(node, "first")
     canceled = order_each(node, "second")[0]
     assert set_status(node, f"/orders/{canceled}", "OrderCanceled").ok
-    wait_until(lambda: len(all_rows(node, "salePages")) == 13, what="the cancel")
-    nothing_under_way(node)
-
-    def has_everything():
-        before = lists_of(node)
-        shutil.rmtree(backup, ignore_errors=True)
-        back_up(node, backup)
-        reports = [json.loads(line) for line in run("verify", "--data", backup, "--json").stdout.splitlines()]
-        return reports and not any(r["outboxEntries"] for r in reports) and lists_of(node) == before
-    wait_until(has_everything, 60, "a backup of the idle system")
+    barrier(node)
+    assert len(all_rows(node, "salePages")) == 13
+    back_up(node, backup)
+    reports = [json.loads(line) for line in run("verify", "--data", backup, "--json").stdout.splitlines()]
+    assert reports and not any(r["outboxEntries"] for r in reports)
     return orders, lists_of(node), history_of(node)
 
 
@@ -52,7 +46,8 @@ def restore(backup, target, *options):
 
 
 def check_goes_on(node, orders, lists, history):
-    wait_until(lambda: lists_of(node) == lists, what="the original's lists")  # views resume from their checkpoints
+    barrier(node)
+    assert lists_of(node) == lists  # views resume from their checkpoints
     assert history_of(node) != history
     assert order_each(node, "first") == orders
     assert not set(order_each(node, "third")) & dict(lists["orders"]).keys()
@@ -95,5 +90,5 @@ def test_three_shards_begin_a_new_cluster(tmp_path):
     assert "because" not in restore(tmp_path / "backup", node.data)
     with cluster:
         cluster.start()
-        wait_until(node.is_ready_or_dead, 30, "readiness")
+        node.await_ready()
         check_goes_on(node, *expected)

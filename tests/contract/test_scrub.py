@@ -2,16 +2,14 @@
 
 import json
 
-from crema import nothing_under_way, place, run, wait_until
-
-SCRUB_DEADLINE_S = 20
+from crema import await_metric, barrier, place, run, wait_until
 
 
 def test_a_flipped_bit_is_found_while_the_node_serves_what_is_whole(make_node):
     node = make_node()
     product = "a coffee that is spoilt"
     whole, spoilt = place(node), place(node, product=product)
-    nothing_under_way(node)
+    barrier(node)
     node.stop()
     data = node.data / "data.mdb"
     content = data.read_bytes()
@@ -19,14 +17,14 @@ def test_a_flipped_bit_is_found_while_the_node_serves_what_is_whole(make_node):
     assert in_row in content
     data.write_bytes(content.replace(in_row, in_row.replace(b"spoilt", b"spoilu")))
     node.start()
-    storage = wait_until(lambda: damaged(node), SCRUB_DEADLINE_S, "damaged values in health")
+    storage = wait_until(lambda: damaged(node), "damaged values in health")
     assert storage["status"] == "DEGRADED"
     assert node.get("/actuator/health/readiness").status_code == 200
     assert node.get(f"/orders/{whole}").status_code == 200
     assert node.get(f"/orders/{spoilt}").status_code == 500
     place(node)
 
-    wait_until(lambda: "crema_scrub_rounds_total 1" in node.get("/actuator/prometheus").text, SCRUB_DEADLINE_S, "a whole round")
+    await_metric(node, "crema_scrub_rounds_total 1")
     found = damaged(node)["damagedValues"]
     assert f"crema_damaged_values {found}" in node.get("/actuator/prometheus").text
     node.stop()

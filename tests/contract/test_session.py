@@ -6,7 +6,7 @@ import pytest
 import requests
 
 from browser import Browser
-from crema import ANSWER_DEADLINE_S, order_body, run
+from crema import DEADLINE_S, order_body, run
 
 MINE = "01011111111"
 NOBODY = {"asks": True, "signedIn": False, "issuer": False}
@@ -33,7 +33,7 @@ def test_the_cookie_is_as_good_as_the_token(serve, token):
     assert browser.post("/orders", json=order_body(MINE)).status_code == 201
     assert browser.get("/orders/1").status_code == 200 and browser.get("/orders").status_code == 403
     # Another node with the same keys accepts the cookie too.
-    assert requests.get(serve().base + "/orders/1", cookies={"crema-session": kim}, timeout=ANSWER_DEADLINE_S).status_code == 404
+    assert requests.get(serve().base + "/orders/1", cookies={"crema-session": kim}, timeout=DEADLINE_S).status_code == 404
 
 
 def test_numbers_stay_numbers(serve, token):
@@ -93,7 +93,7 @@ def test_a_page_whose_name_was_bent_to_this_machine_manages_nothing(serve, token
     assert signed_in.post("/actuator/contexts/drink/stop", json={}).status_code == 200
     for node, status in ((asking, 401), (open_to_all, 403)):
         for path in ("/actuator/contexts/drink/stop", "/actuator/backup"):
-            assert requests.post(node.base + path, json={"directory": "/x"}, headers=bent, timeout=ANSWER_DEADLINE_S).status_code == status
+            assert requests.post(node.base + path, json={"directory": "/x"}, headers=bent, timeout=DEADLINE_S).status_code == status
     # Even a cookie for the real host name would not make the rebound name acceptable.
     with_cookie = {"Host": "rebound.example", "Cookie": f"crema-session={signed_in.cookie()}"}
     assert signed_in.post("/actuator/contexts/drink/start", json={}, headers=with_cookie).status_code == 403
@@ -110,7 +110,7 @@ def test_who_signs_out_is_out_with_all_that_is_open(serve, token):
     node = serve(**{"http.sseHeartbeatMs": 100})
     kim = token("manager", sub="kim")
     browser, others = sign_in(node, kim), sign_in(node, token("manager", sub="lee"))
-    streams = [who.session.get(node.base + "/events?follow=true", stream=True, timeout=ANSWER_DEADLINE_S) for who in (browser, others)]
+    streams = [who.session.get(node.base + "/events?follow=true", stream=True, timeout=DEADLINE_S) for who in (browser, others)]
     silent = [stream.iter_lines(chunk_size=1) for stream in streams]
     assert [next(lines) for lines in silent] == [b"", b""]
     assert browser.request("DELETE", "/session").status_code == 204
@@ -119,7 +119,7 @@ def test_who_signs_out_is_out_with_all_that_is_open(serve, token):
     assert next(line for line in silent[1] if line)
     assert browser.who() == NOBODY and browser.cookie() is None
     for way in ({"Cookie": f"crema-session={kim}"}, {"Authorization": f"Bearer {kim}"}):
-        assert requests.get(node.base + "/orders", headers=way, timeout=ANSWER_DEADLINE_S).status_code == 401
+        assert requests.get(node.base + "/orders", headers=way, timeout=DEADLINE_S).status_code == 401
     lines = [json.loads(line) for line in (node.data / "logs" / "audit.log").read_text().splitlines()]
     assert [(line["who"], line["method"], line["target"], line["status"]) for line in lines[:3]] == [
         ("kim", "POST", "/session", 200), ("lee", "POST", "/session", 200), ("kim", "DELETE", "/session", 204)]
@@ -135,7 +135,7 @@ def test_a_programs_key_outlives_a_browsers_session(make_node, tmp_path):
     browser = sign_in(node, key)
     assert browser.who() == {"asks": True, "signedIn": True, "name": "till-3", "roles": ["barista"], "own": {}}
     assert browser.request("DELETE", "/session").status_code == 204 and not browser.who()["signedIn"]
-    assert requests.get(node.base + "/drinks", headers={"Authorization": f"Bearer {key}"}, timeout=ANSWER_DEADLINE_S).status_code == 200
+    assert requests.get(node.base + "/drinks", headers={"Authorization": f"Bearer {key}"}, timeout=DEADLINE_S).status_code == 200
 
 
 def test_each_system_has_a_session_of_its_own(make_node, secrets, token):

@@ -6,7 +6,7 @@ import pytest
 
 from cluster import Cluster, answered, shards_led
 from collector import Collector
-from crema import id_of, nothing_under_way, order_body, place, run, set_status, wait_until
+from crema import await_spans, barrier, id_of, order_body, place, run, set_status, wait_until
 from microservices import Microservices
 
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
@@ -18,12 +18,8 @@ def spans_of(node, trace_id):
     return answer.json()["spans"] if answer.status_code == 200 else []
 
 
-def settled_spans(node, trace_id, kinds):
-    def read():
-        spans = spans_of(node, trace_id)
-        return spans if kinds <= {s["kind"] for s in spans} else None
-
-    return wait_until(read, what=f"spans of {kinds}")
+def await_export(collector, trace_id, *names):
+    wait_until(lambda: set(names) <= {s["name"] for s in collector.spans() if s["traceId"] == trace_id}, f"{names} at the collector")
 
 
 def one(spans, kind, name):
@@ -32,11 +28,10 @@ def one(spans, kind, name):
     return found[0]
 
 
-@pytest.mark.one_microservice
 def test_an_order_from_the_callers_span_down_to_the_notification(node, phone):
     place(node, phone, headers={"traceparent": f"00-{TRACE}-{CALLER}-01"})
-    nothing_under_way(node)
-    spans = settled_spans(node, TRACE, {"request", "wait", "handle", "ask", "commit", "view", "notify"})
+    barrier(node)
+    spans = await_spans(node, TRACE, {"request", "wait", "handle", "ask", "commit", "view", "notify"})
     request, order, payment = (one(spans, *which) for which in
                                (("request", "POST /orders"), ("handle", "place_order"), ("handle", "approve_payment")))
     asked, counted = one(spans, "ask", "approve_payment"), one(spans, "ask", "count_sale")
@@ -54,11 +49,11 @@ def test_an_order_from_the_callers_span_down_to_the_notification(node, phone):
 
 def test_a_cancel_is_a_trace_of_its_own(node, phone):
     order_id = place(node, phone)
-    nothing_under_way(node)
+    barrier(node)
     answer = set_status(node, f"/orders/{order_id}", "OrderCanceled")
     trace_id, root = answer.headers["traceparent"].split("-")[1:3]
-    nothing_under_way(node)
-    spans = settled_spans(node, trace_id, {"request", "notify"})
+    barrier(node)
+    spans = await_spans(node, trace_id, {"request", "notify"})
     request = one(spans, "request", "PATCH /orders/{id}")
     assert request["spanId"] == root and "parentSpanId" not in request
     parents = {("cancel_drink", "cancel_order"), ("cancel_payment", "cancel_drink"), ("uncount_sale", "cancel_payment")}
@@ -78,7 +73,7 @@ def test_whoever_says_not_sampled_is_believed_unless_it_fails(make_node):
     assert answer.headers["traceparent"].endswith("-00")
     node.context("payment").stop()
     assert node.post("/orders", json=order_body(), headers=quiet).status_code == 503
-    spans = settled_spans(node, TRACE, {"request"})
+    spans = await_spans(node, TRACE, {"request"})
     assert one(spans, "request", "POST /orders")["failed"] and one(spans, "ask", "approve_payment")["failed"]
     assert all(s["failed"] for s in spans)
 
@@ -87,7 +82,7 @@ def test_sampling_is_a_share_of_the_requests(make_node):
     node = make_node({"trace.samplePercent": 0, "trace.slowMs": 0})
     answer = node.post("/orders", json=order_body())
     assert answer.headers["traceparent"].endswith("-00")
-    nothing_under_way(node)
+    barrier(node)
     assert node.get("/actuator/traces").json()["spans"] == []
 
 
@@ -110,11 +105,7 @@ def test_spans_reach_the_collector_also_one_that_is_busy_first(make_node, make_c
     answer = node.post("/orders", json=order_body())
     trace_id = answer.headers["traceparent"].split("-")[1]
 
-    def complete():
-        names = {s["name"] for s in collector.spans() if s["traceId"] == trace_id}
-        return {"POST /orders", "handle place_order", "ask approve_payment", "handle make_drink", "notify notification"} <= names
-
-    wait_until(complete, what="the whole trace at the collector")
+    await_export(collector, trace_id, "POST /orders", "handle place_order", "ask approve_payment", "handle make_drink", "notify notification")
     path, media, _, body = collector.posts[0]
     assert path == "/v1/traces" and media == "application/json"
     attributes = {a["key"]: a["value"]["stringValue"] for a in body["resourceSpans"][0]["resource"]["attributes"]}
@@ -128,12 +119,13 @@ def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collecto
     collector = make_collector([200])
     with Cluster(tmp_path, settings={"cluster.shards": 3, "trace.samplePercent": 0, "trace.otlp.url": collector.url, "trace.otlp.intervalMs": 20}) as cluster:
         nodes = list(cluster.start().nodes.values())
-        wait_until(lambda: [shards_led(node) for node in nodes] == [{0}, {1}, {2}], 60, "each node leads its shard", pause_s=0.2)
+        wait_until(lambda: [shards_led(node) for node in nodes] == [{0}, {1}, {2}], "each node leads its shard", pause_s=0.2)
         shard = id_of(answered(lambda: nodes[0].post("/orders", json=order_body())).headers["Location"]) % 3
         leader, asked, third = (nodes[(shard + i) % 3] for i in range(3))
         assert answered(lambda: asked.post("/actuator/contexts/payment/stop", headers=asked.as_manager)).ok
-        refused = wait_until(lambda: (answer := asked.post("/orders", json=order_body()).json()).get("status") == 503 and answer, what="a refusal")
-        settled_spans(third, refused["traceId"], {"request", "handle", "ask"})
+        refused = asked.post("/orders", json=order_body()).json()
+        assert refused["status"] == 503
+        await_spans(third, refused["traceId"], {"request", "handle", "ask"})
         shown = run("trace", refused["traceId"], "--url", third.base).stdout
         print(shown)
         assert re.search(rf"\nrequest POST /orders +{cluster.name_of(asked)} +\+.* failed, status=503\n", shown)
@@ -144,7 +136,8 @@ def test_a_refused_order_is_traced_to_its_node_and_shard(tmp_path, make_collecto
                     for *_, body in list(collector.posts) for r in body["resourceSpans"] for s in r["scopeSpans"][0]["spans"]
                     if (s["traceId"], s["name"]) == (refused["traceId"], "ask approve_payment")]
 
-        ask, = wait_until(exported, what="the span at the collector")
+        await_export(collector, refused["traceId"], "ask approve_payment")
+        ask, = exported()
         assert ask["crema.node"] == ask["service.instance.id"] == cluster.name_of(leader) and ask["crema.shard"] == str(shard)
         unknown = run("trace", TRACE, "--url", third.base)
         assert unknown.returncode == 1 and "trace.samplePercent" in unknown.stderr
@@ -168,7 +161,7 @@ def test_microservices_are_services_of_their_own_and_a_tree_has_the_marks_of_all
         awaited = {("gateway", "POST /orders"), ("order", "commit place_order"), ("order", "ask approve_payment"), ("drink", "handle make_drink"),
                    ("payment", "serve approve_payment"), ("payment", "commit PaymentApproved"), ("till", "serve count_sale"),
                    ("till", "commit SaleCounted"), ("customercenter", "view Ordered")}
-        wait_until(lambda: awaited <= {(s["service.name"], s["name"]) for s in exported().values()}, what="the spans of six processes")
+        wait_until(lambda: awaited <= {(s["service.name"], s["name"]) for s in exported().values()}, "the spans of six processes")
         spans = exported()
         assert {s["service.namespace"] for s in spans.values()} == {"cafeteria"}
         client, server = 3, 2
@@ -178,13 +171,14 @@ def test_microservices_are_services_of_their_own_and_a_tree_has_the_marks_of_all
         def traced(node):
             return run("trace", "order/1", "--url", node.base).stdout
 
-        wait_until(lambda: "DrinkOrdered" in traced(gateway), what="the drink")
+        barrier(gateway)
+        assert "DrinkOrdered" in traced(gateway)
         gateway.kill9()  # it ran no step
         for name in ("order", "sale"):
             shown = traced(system.nodes[name])
             assert shown.count("! crashed") == 2 and "may be missing" not in shown, shown
         system.nodes["drink"].kill9()
-        shown = wait_until(lambda: traced(system.nodes["sale"]), what="a trace without drink")
+        shown = wait_until(lambda: traced(system.nodes["sale"]), "a trace without drink")
         assert shown.count("! crashed") == 1 and "Failures may be missing" in shown, shown
 
 
@@ -192,7 +186,7 @@ def test_what_is_left_reaches_the_collector_at_the_end(make_node, make_collector
     collector = make_collector([200])
     node = make_node({"trace.otlp.url": collector.url, "trace.otlp.intervalMs": 3600000})
     place(node)
-    nothing_under_way(node)
+    barrier(node)
     node.stop()
     assert "handle place_order" in {s["name"] for s in collector.spans()}
 
@@ -203,7 +197,7 @@ def test_a_collector_that_is_not_there_holds_up_no_order(make_node):
         place(node)
     failed = "crema_span_posts_failed_total "
     wait_until(lambda: any(line.startswith(failed) and float(line.split()[1]) > 0 for line in node.get("/actuator/prometheus").text.splitlines()),
-               what="POSTs that failed")
+               "POSTs that failed")
     node.stop()
 
 
@@ -216,11 +210,8 @@ def test_a_request_is_told_of_by_opentelemetrys_conventions(make_node, make_coll
     place(node, headers=sent)
     assert node.get("/nowhere?a=1&token=secret", headers=sent).status_code == 404
 
-    def requests():
-        found = {s["name"]: s for s in collector.spans() if s["kind"] == 2}
-        return found if {"POST /orders", "GET"} <= set(found) else None
-
-    spans = wait_until(requests, what="two requests' spans")
+    await_export(collector, TRACE, "POST /orders", "GET")
+    spans = {s["name"]: s for s in collector.spans() if s["kind"] == 2}
     attributes = {name: {a["key"]: next(iter(a["value"].values())) for a in s["attributes"]} for name, s in spans.items()}
     assert attributes["POST /orders"].items() >= {
         "http.request.method": "POST", "http.route": "/orders", "http.response.status_code": "201", "url.path": "/orders",

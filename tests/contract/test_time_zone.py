@@ -20,7 +20,7 @@ def test_a_coffee_at_half_past_eight_on_the_first_belongs_to_the_new_month(make_
         return order["createTime"][5:13] == "01-31T23" and sum_of(node, phone, f"{late.year}02") == order["amt"]
 
     phones = (f"010{n:08}" for n in itertools.count())
-    wait_until(lambda: counts_for_february(next(phones)), what="an order of that morning")
+    wait_until(lambda: counts_for_february(next(phones)), "an order of that morning")
     assert 'data-time-zone="Asia/Seoul"' in node.get("/ui/").text
 
 

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import requests
 
-from crema import ANSWER_DEADLINE_S, order_body, run, wait_until
+from crema import DEADLINE_S, await_log, await_metric, order_body, run, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +40,10 @@ class Secure:
             self.session.cert = (str(certificates / f"{client}.pem"), str(certificates / f"{client}-key.pem"))
 
     def request(self, method, path, **options):
-        return self.session.request(method, self.base + path, timeout=ANSWER_DEADLINE_S, **options)
+        return self.session.request(method, self.base + path, timeout=DEADLINE_S, **options)
+
+    def get(self, path):
+        return self.request("GET", path)
 
     def is_ready(self):
         try:
@@ -54,7 +57,7 @@ def serve(make_node, certificates):
     def start(client=None, **settings):
         node = make_node(door(certificates, **settings), started=False).launch()
         caller = Secure(node, certificates, client)
-        wait_until(caller.is_ready, 20, "readiness")
+        wait_until(caller.is_ready, "readiness")
         return node, caller
     return start
 
@@ -85,10 +88,10 @@ def test_orders_go_over_tls_and_links_lead_there(serve):
 
 def test_who_comes_by_http_is_sent_to_https(serve, certificates):
     node, caller = serve()
-    answer = requests.post(f"http://localhost:{node.port}/orders?x=1", json=order_body(), allow_redirects=False, timeout=ANSWER_DEADLINE_S)
+    answer = requests.post(f"http://localhost:{node.port}/orders?x=1", json=order_body(), allow_redirects=False, timeout=DEADLINE_S)
     assert answer.status_code == 308 and answer.headers["Location"] == caller.base + "/orders?x=1"
     followed = requests.post(f"http://localhost:{node.port}/orders", json=order_body(), verify=str(certificates / "authority.pem"),
-                             timeout=ANSWER_DEADLINE_S)
+                             timeout=DEADLINE_S)
     assert followed.status_code == 201
 
 
@@ -127,7 +130,7 @@ def test_a_certificate_tells_who_a_machine_is(serve, certificates, tmp_path):
 
 def test_who_asks_for_it_gets_what_the_authority_says_of_the_certificate(serve, certificates, tmp_path):
     def openssl(*command, **options):
-        return subprocess.run(["openssl", *map(str, command)], capture_output=True, text=True, timeout=ANSWER_DEADLINE_S, **options)
+        return subprocess.run(["openssl", *map(str, command)], capture_output=True, text=True, timeout=DEADLINE_S, **options)
     authority, answer = certificates / "authority.pem", tmp_path / "answer.der"
     serial = openssl("x509", "-in", certificates / "localhost.pem", "-noout", "-serial").stdout.strip().removeprefix("serial=")
     (tmp_path / "index.txt").write_text(f"V\t391231235959Z\t\t{serial}\tunknown\t/CN=localhost\n")
@@ -139,6 +142,7 @@ def test_who_asks_for_it_gets_what_the_authority_says_of_the_certificate(serve, 
     assert "OCSP Response Status: successful" in said and "Cert Status: good" in said
 
 
+@pytest.mark.timed
 def test_a_greeting_that_does_not_come_to_its_end_is_not_waited_for(serve):
     node, caller = serve(**{"http.requestReadTimeoutMs": 300})
     for begun in (b"", b"\x16\x03\x01\x02\x00"):
@@ -148,6 +152,7 @@ def test_a_greeting_that_does_not_come_to_its_end_is_not_waited_for(serve):
     assert caller.request("GET", "/orders").status_code == 200
 
 
+@pytest.mark.timed
 def test_slow_greetings_keep_nobody_else_waiting(serve, certificates):
     """Two hundred clients send their handshakes byte by byte. Their timeouts run concurrently."""
     node, caller = serve(**{"http.requestReadTimeoutMs": 1000})
@@ -167,7 +172,7 @@ def test_slow_greetings_keep_nobody_else_waiting(serve, certificates):
         assert caller.request("GET", "/orders").status_code == 200
         return not slow
 
-    wait_until(all_are_dropped, 20, "the end of all greetings")  # polling sends the bytes too slowly for the timeout
+    wait_until(all_are_dropped, "the end of all greetings")  # polling sends the bytes too slowly for the timeout
     assert time.monotonic() - begun > 0.9
 
 
@@ -207,7 +212,7 @@ def test_a_thousand_broken_greetings_do_no_harm(serve, certificates, rng):
                 assert isinstance(error, ConnectionError) or error.errno == errno.ENOTCONN, error
     assert caller.request("GET", "/orders").status_code == 200
     assert "an io handler failed" not in (node.data / "logs" / "crema.log").read_text()
-    wait_until(lambda: "crema_http_connections 1\n" in caller.request("GET", "/actuator/prometheus").text, what="the end of the others")
+    await_metric(caller, "crema_http_connections 1\n")
 
 
 def test_ten_thousand_idle_connections_stay_open_and_a_new_one_is_served(serve, certificates):
@@ -242,7 +247,7 @@ def test_the_beginning_of_a_record_keeps_no_connection_open(serve, certificates)
     node, _ = serve(**{"http.keepAliveIdleMs": 200})
     with handshake(node, certificates) as client, socket.socket(fileno=os.dup(client.fileno())) as below:
         below.sendall(b"\x17\x03\x03")
-        below.settimeout(10)
+        below.settimeout(DEADLINE_S)
         while below.recv(4096):
             pass
 
@@ -262,14 +267,11 @@ def test_a_refusal_is_read_though_the_client_is_still_sending(serve, certificate
 def test_a_stream_ends_with_its_reader_and_with_the_node(serve, certificates):
     node, caller = serve()
 
-    def streams():
-        return "crema_http_event_streams 1\n" in caller.request("GET", "/actuator/prometheus").text
-
     reader = handshake(node, certificates)
     reader.sendall(b"GET /events?follow=true HTTP/1.1\r\nHost: localhost\r\n\r\n")
-    wait_until(streams, what="the stream")
+    await_metric(caller, "crema_http_event_streams 1\n")
     reader.close()
-    wait_until(lambda: not streams(), what="its end")
+    await_metric(caller, "crema_http_event_streams 0\n")
     with caller.request("GET", "/events?follow=true", stream=True) as last:
         node.stop()
         assert last.content == b""
@@ -290,13 +292,11 @@ def test_a_new_certificate_holds_without_a_restart(serve, certificates, tmp_path
             return False
 
     assert not shown(own)
-    node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: shown(own), what="the new certificate")
+    node.reload(lambda: shown(own))
     assert caller.request("GET", "/orders").status_code == 200  # on its existing connection
     (own / "localhost-key.pem").write_text("nothing")
     node.process.send_signal(signal.SIGHUP)
-    log = node.data / "logs" / "crema.log"
-    wait_until(lambda: "http.keyFile names" in log.read_text(), what="the complaint")
+    await_log(node, "http.keyFile names")
     assert shown(own)
 
 
@@ -326,5 +326,4 @@ def test_a_certificate_that_expires_soon_is_reported_until_it_is_replaced(serve,
     assert "http.certificateFile expires within 21 days" in components()["certificates"]["problems"][0]
     assert 'crema_certificate_expiry_timestamp_seconds{source="http.certificateFile"}' in caller.request("GET", "/actuator/prometheus").text
     issue(22)
-    node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: "certificates" not in components(), 20, "the new certificate")
+    node.reload(lambda: "certificates" not in components())

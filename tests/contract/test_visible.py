@@ -2,9 +2,7 @@
 
 import json
 
-import pytest
-
-from crema import order_body, run_ok, wait_until
+from crema import await_text, barrier, order_body, run_ok
 
 WICKED = "co\u202eff\u2066ee\u009b31m\u0085\u200f\u007f"
 SEEN = "co\\u202eff\\u2066ee\\u009b31m\\u0085\\u200f\\u007f"
@@ -24,7 +22,7 @@ def test_the_command_line_writes_out_what_acts(node, phone):
     placed = node.post("/orders", json=order_body(phone, product=WICKED))
     order = placed.headers["Location"].rsplit("/", 1)[1]
     assert placed.json()["productName"] == WICKED
-    wait_until(lambda: node.get(f"/drinks/{order}").status_code == 200, what="the drink")
+    barrier(node)
     assert SEEN in crema(node, "events", "--context", "order", "--id", order)
     lines = [json.loads(line) for line in crema(node, "events", "--context", "order", "--id", order, "--json").splitlines()]
     assert lines[0]["productName"] == WICKED
@@ -40,10 +38,9 @@ def test_an_answer_that_repeats_it_writes_it_out(node, phone):
     assert not raw_in(answer.text)
 
 
-@pytest.mark.one_process
 def test_no_log_holds_it(node, phone):
     node.get(f"/{phone}-\u202e")
     node.request("GET", f"/orders/1?x={phone}", headers={"Accept": "a\u009bb".encode("latin-1")})
-    wait_until(lambda: any(phone in f.read_text() for f in node.data.glob("logs/access.log")), what="the access log")
+    await_text(node.data / "logs" / "access.log", phone)
     for file in node.data.glob("logs/*.log"):
         assert not raw_in(file.read_text(encoding="utf-8")), file

@@ -13,7 +13,7 @@ import time
 import pytest
 
 from certificates import make_certificate
-from crema import order_body, place, run, wait_until
+from crema import DEADLINE_S, await_log, barrier, order_body, place, run, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -86,31 +86,32 @@ def to(receiver, **more):
 def test_a_receiver_that_is_not_trusted_gets_nothing_until_its_certificate_is_named(make_node, receiver, certificate):
     node = make_node(to(receiver))
     place(node, "01044445555")
-    log = node.data / "logs" / "crema.log"
-    wait_until(lambda: log.read_text().count("certificate verify failed: self-signed certificate") >= 2, what="a second try in the log")
+    await_log(node, "certificate verify failed: self-signed certificate", 2)
     assert receiver.taken == []
     node.settings["notify.webhookCaFile"] = certificate[0]
     node.restart()
-    assert wait_until(lambda: receiver.taken, what="the notification at the receiver")[0]["to"] == "01044445555"
+    barrier(node)
+    assert receiver.taken[0]["to"] == "01044445555"
 
 
 def test_sighup_reads_the_certificates_again(make_node, receiver, certificate, tmp_path):
     file, somebodys = tmp_path / "ca.pem", make_certificate(tmp_path)[0]
     file.write_bytes(somebodys.read_bytes())
     node = make_node(to(receiver, **{"notify.webhookCaFile": file}))
-    log = node.data / "logs" / "crema.log"
     place(node, "01044445555")
-    wait_until(lambda: "certificate verify failed" in log.read_text(), what="a failed try in the log")
+    await_log(node, "certificate verify failed")
     file.write_bytes(certificate[0].read_bytes())
     node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: receiver.taken, what="the notification at the receiver")
+    barrier(node)
+    assert receiver.taken
     file.write_text("")
     node.process.send_signal(signal.SIGHUP)
     complaint = f"notify.webhookCaFile names {file}, which does not hold CA certificates in PEM: "
-    line = wait_until(lambda: [l for l in log.read_text().splitlines() if complaint in l], what="a line about the empty file")[0]
+    line = await_log(node, complaint)[0]
     assert json.loads(line)["level"] == "error" and "send SIGHUP again" in line
     place(node, "01044446666")
-    wait_until(lambda: "01044446666" in [n["to"] for n in receiver.taken], what="a notification under the certificates in force")
+    barrier(node)
+    assert "01044446666" in [n["to"] for n in receiver.taken]
 
 
 @pytest.mark.parametrize("url,ca_file", [("notify.webhookUrl", "notify.webhookCaFile"), ("trace.otlp.url", "trace.otlp.caFile")])
@@ -134,9 +135,10 @@ def test_receivers_that_take_nothing_hold_nobody_else_up(make_node, hook, status
     for phone in bad:
         place(node, phone)
     place(node, "01044445555")
-    wait_until(lambda: "01044445555" in hook.told(), what="the notification of who can be told")
+    wait_until(lambda: "01044445555" in hook.told(), "the notification of who can be told")
     if status == 422:
-        letters = wait_until(lambda: [d for d in node.get("/actuator/deadletters").json() if d["message"] == "notification"], what="dead letters")
+        barrier(node)
+        letters = [d for d in node.get("/actuator/deadletters").json() if d["message"] == "notification"]
         assert letters[0]["error"] == "it answered 422"
         assert len([1 for _, body, _ in list(hook.posts) if body["to"] == bad[0]]) == 1
     else:
@@ -147,10 +149,12 @@ def test_a_dead_notification_is_replayed_under_its_id(make_node, hook):
     hook.answer = lambda _: 422
     node = make_node(to(hook))
     place(node, "01044445555")
-    letter = wait_until(lambda: node.get("/actuator/deadletters").json(), what="a dead letter")[0]
+    barrier(node)
+    [letter] = node.get("/actuator/deadletters").json()
     hook.answer = lambda _: 204
     assert node.post(f"/actuator/deadletters/replay?id={letter['id']}", json={}).json()["done"] == 1
-    wait_until(lambda: hook.told() == {"01044445555"}, what="the notification")
+    barrier(node)
+    assert hook.told() == {"01044445555"}
     ids = [body["id"] for _, body, _ in hook.posts]
     assert len(ids) == 2 and len(set(ids)) == 1
     assert ids[0].startswith("cafeteria-")
@@ -161,7 +165,7 @@ def test_the_trace_goes_along_with_what_is_posted(make_node, hook):
     trace = "4bf92f3577b34da6a3ce929d0e0e4736"
     node = make_node(to(hook))
     place(node, "01044445555", headers={"traceparent": f"00-{trace}-00f067aa0ba902b7-01", "tracestate": "vendor=1, other=2"})
-    wait_until(lambda: hook.posts, what="a post")
+    barrier(node)
     headers = {name.lower(): value for name, value in hook.posts[0][0].items()}
     assert headers["traceparent"].split("-")[1] == trace and headers["traceparent"].split("-")[2] != "00f067aa0ba902b7"
     assert headers["tracestate"] == "vendor=1,other=2"
@@ -180,7 +184,8 @@ def test_what_the_log_adapter_delivered_outlives_a_kill(make_node):
         lines = [json.loads(line) for line in log.read_text().split("\n")[:-1]]  # the last may be half written
         return {line["message"].split()[1] for line in lines if "notificationId" in line}
 
-    wait_until(lambda: phones <= told(), what="every notification in the log")
+    barrier(node)
+    assert phones <= told()
 
 
 def test_a_log_that_cannot_be_written_holds_notifications_back(tmp_path, make_node):
@@ -191,11 +196,12 @@ def test_a_log_that_cannot_be_written_holds_notifications_back(tmp_path, make_no
     log.symlink_to("/dev/full")
     node.start()
     place(node, "01044445555")
-    wait_until(lambda: node.get("/actuator/health").json()["components"]["notifications"]["failingReceivers"] == 1, what="a failing receiver")
+    wait_until(lambda: node.get("/actuator/health").json()["components"]["notifications"]["failingReceivers"] == 1, "a failing receiver")
     node.stop()
     log.unlink()
     node.start()
-    wait_until(lambda: log.exists() and "01044445555" in log.read_text(), what="the notification in the log")
+    barrier(node)
+    assert "01044445555" in log.read_text()
 
 
 def test_each_post_is_signed_with_each_key(make_node, hook, tmp_path):
@@ -205,10 +211,11 @@ def test_each_post_is_signed_with_each_key(make_node, hook, tmp_path):
     file.write_text(",".join("whsec_" + base64.b64encode(key).decode() for key in keys) + "\n")
     node = make_node(to(hook, **{"notify.webhookSecretFile": file}))
     place(node, "01044445555")
-    headers, sent = wait_until(lambda: hook.sent and hook.sent[0], what="a notification")
+    barrier(node)
+    headers, sent = hook.sent[0]
     headers = {name.lower(): value for name, value in headers.items()}
     assert headers["webhook-id"] == json.loads(sent)["id"]
-    assert abs(int(headers["webhook-timestamp"]) - time.time()) < 60
+    assert abs(int(headers["webhook-timestamp"]) - time.time()) < 2 * DEADLINE_S
     signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + sent
     assert headers["webhook-signature"].split() == ["v1," + base64.b64encode(hmac.digest(key, signed, hashlib.sha256)).decode() for key in keys]
 
@@ -226,5 +233,7 @@ def test_a_key_that_is_none_stops_the_start(tmp_path):
      {"to": "guest 3", "data": {"bookingId": 1, "status": "PayApproved"}}),
 ])
 def test_programs_get_number_and_status_beside_the_text(make_node, hook, system, path, body, told):
-    assert make_node(to(hook), system=system).post(path, json=body).ok
-    wait_until(lambda: any(told.items() <= posted.items() for _, posted, _ in list(hook.posts)), what=f"a notification with {told}")
+    node = make_node(to(hook), system=system)
+    assert node.post(path, json=body).ok
+    barrier(node)
+    assert any(told.items() <= posted.items() for _, posted, _ in list(hook.posts))

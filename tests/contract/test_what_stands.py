@@ -6,7 +6,7 @@ import concurrent.futures
 import jsonschema
 import requests
 
-from crema import all_events, dead_letters, inject, nothing_under_way, order_body, run, total, wait_until
+from crema import DEADLINE_S, all_events, barrier, dead_letters, inject, order_body, run, total, wait_until
 from pending_order import ORDER, STOCK, holds, pending_order, stock
 from pending_order import SETTINGS as PATIENT
 
@@ -20,7 +20,7 @@ def test_a_dead_ask_is_not_sent_again(make_node):
     body = order_body(phone="01012345678", amt=1000)
     assert node.post("/orders", json=body, headers=key).status_code == 500
     assert node.post("/orders", json=body, headers=key).status_code == 201
-    nothing_under_way(node)
+    barrier(node)
     before = [(e["eventType"], e["id"]) for e in all_events(node)]
     ask = next(letter for letter in dead_letters(node) if letter["kind"] == "ask")
     assert ask["state"] == "given up" and ask["message"] == "approve_payment"
@@ -37,7 +37,8 @@ def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
     body = order_body()
     for headers in ({"Idempotency-Key": "mine"}, {}):
         assert node.post("/orders", json=body, headers=headers).status_code == 500
-    wait_until(lambda: len(dead_letters(node)) >= 2, what="both dead letters")
+    barrier(node)
+    assert len(dead_letters(node)) >= 2
     by_state = {letter["state"]: letter["id"] for letter in dead_letters(node)}
     outcome = node.post("/actuator/deadletters/replay?kind=request", headers=node.as_manager).json()
     jsonschema.validate(outcome, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/backlogOutcome"})
@@ -46,7 +47,8 @@ def test_a_dead_request_is_sent_again_under_its_key_only(make_node):
     assert refused["outcome"] == "skipped" and "Idempotency-Key" in refused["reason"]
     again = node.post("/orders", json=body, headers={"Idempotency-Key": "mine"})
     assert again.status_code == 201
-    wait_until(lambda: [letter["state"] for letter in dead_letters(node)] == ["given up"], what="the removal of the replayed letter")
+    barrier(node)
+    assert [letter["state"] for letter in dead_letters(node)] == ["given up"]
     assert total(node, "orders") == 1
 
 
@@ -57,12 +59,17 @@ def test_a_refusal_waits_for_what_it_rests_on(make_node):
     inject(node, target="journal", kind="slow", delayMinMs=1000, delayMaxMs=1000)
     one = {"qty": 1, "foodcaltalogid": 1, "customerid": 1}
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        both = [pool.submit(requests.post, node.base + "/orders", json=one, timeout=30) for _ in range(2)]
+        both = [pool.submit(requests.post, node.base + "/orders", json=one, timeout=DEADLINE_S) for _ in range(2)]
         first = next(concurrent.futures.as_completed(both)).result()
         node.kill9()
     assert first.status_code in (201, 409), first.text
     node.start()
     assert node.get("/foodCatalogs/1").json()["stock"] == 0  # both answers say that the egg is sold
+
+
+def await_waiter(node):
+    """Returns the hold for which a command waits."""
+    return wait_until(lambda: next((hold for hold in holds(node) if hold["waiting"]), None), "a command that waits")
 
 
 def counted(node, metric):
@@ -74,7 +81,7 @@ def test_a_pending_step_is_not_seen_and_a_command_that_waits_for_it_is_shown(mak
     with pending_order(node) as order:
         assert stock(node) == STOCK and all_events(node, type="StockChanged") == []
         restocked = order.meanwhile(node.patch, "/foodCatalogs/1", json={"stock": 50})
-        hold = wait_until(lambda: next((h for h in holds(node) if h["waiting"]), None), what="a command that waits")
+        hold = await_waiter(node)
         jsonschema.validate(hold, {**node.get("/openapi.json").json(), "$ref": "#/components/schemas/hold"})
         assert (hold["aggregate"], hold["root"], hold["state"], hold["waiting"]) == ("foodCatalog/1", "order/1", "chain in progress", 1)
         assert "foodCatalog/1 held by order/1; 1 message waits" in run("holds", "--url", node.base, "--token", "drill").stdout
@@ -92,7 +99,8 @@ def test_steps_that_overlap_pass_a_pending_one_and_a_refusal_waits_for_its_verdi
         assert node.post("/orders", json=ORDER).status_code == 201
         assert stock(node) == STOCK - ORDER["qty"]
         too_many = order.meanwhile(node.post, "/orders", json=ORDER)
-        wait_until(lambda: [h.get("oldestWaiter") for h in holds(node)] == ["order/3"], what="an order that waits")
+        await_waiter(node)
+        assert [h.get("oldestWaiter") for h in holds(node)] == ["order/3"]
     assert order.answer.result().status_code == 201 and too_many.result().status_code == 409
     assert [e["stock"] for e in all_events(node, type="StockChanged")] == [STOCK - ORDER["qty"], STOCK - 2 * ORDER["qty"]]
 

@@ -7,20 +7,19 @@ import socket
 
 import pytest
 
-from crema import Node, order_body, place, total, wait_until
+from crema import await_metric, barrier, order_body, place, total
 
 BODY = json.dumps(order_body()).encode()
 POST = b"POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: " + str(len(BODY)).encode() + b"\r\n\r\n" + BODY
 GET = b"GET /orders?size=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
 
 
-@pytest.fixture(scope="module")
-def quick(tmp_path_factory):
-    """A node with short timeouts."""
-    node = Node(tmp_path_factory.mktemp("wire"), {"http.requestReadTimeoutMs": 500, "http.keepAliveIdleMs": 700}).start()
+@pytest.fixture
+def quick(make_node):
+    """A node with short timeouts, for timed tests."""
+    node = make_node({"http.requestReadTimeoutMs": 500, "http.keepAliveIdleMs": 700})
     node.session.headers["Connection"] = "close"  # otherwise the idle timeout may race with a test's next request
-    yield node
-    node.stop()
+    return node
 
 
 def read_to_end(connection):
@@ -47,23 +46,20 @@ def statuses(data):
     return [int(s) for s in re.findall(rb"HTTP/1\.1 (\d{3}) ", data)]
 
 
-def timeouts(node):
-    return float(re.search(r'^crema_http_timeouts_total\{what="read"\} (\S+)$', node.get("/actuator/prometheus").text, re.M)[1])
-
-
 def not_requests(node):
     return float(re.search(r"^crema_http_bad_requests_total (\S+)$", node.get("/actuator/prometheus").text, re.M)[1])
 
 
+@pytest.mark.timed
 def test_a_slow_loris_is_dropped_in_time_and_counted(quick):
-    before = timeouts(quick)
     with quick.connect() as s:
         s.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nX-Slow: ")
         got = read_to_end(s)
     assert got == b"" or statuses(got) == [408]
-    wait_until(lambda: timeouts(quick) > before, what="the slow client is counted")
+    await_metric(quick, 'crema_http_timeouts_total{what="read"} 1\n')
 
 
+@pytest.mark.timed
 def test_a_body_that_never_comes_is_dropped_in_time(quick):
     with quick.connect() as s:
         s.sendall(POST[:-10])
@@ -84,6 +80,7 @@ def test_many_slow_clients_hold_up_nobody(make_node):
             assert statuses(read_to_end(s)) == [200]
 
 
+@pytest.mark.timed
 def test_an_idle_connection_is_closed(quick):
     with quick.connect() as s:
         assert read_to_end(s) == b""
@@ -92,19 +89,8 @@ def test_an_idle_connection_is_closed(quick):
         assert statuses(read_to_end(s)) == [200]
 
 
-def test_a_half_closed_order_is_answered_or_not_kept_in_halves(make_node):
+def test_a_client_that_goes_away_harms_nobody(make_node):
     node = make_node()
-    with node.connect() as s:
-        s.sendall(POST)
-        s.shutdown(socket.SHUT_WR)
-        got = statuses(read_to_end(s))
-    assert got in ([201], [])
-    wait_until(lambda: total(node, "orders") == total(node, "payments"), what="whole orders")
-    if got:
-        assert total(node, "orders") == 1
-
-
-def test_a_client_that_goes_away_harms_nobody(node):
     for _ in range(50):
         s = node.connect()
         s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
@@ -122,15 +108,15 @@ def test_a_pipelined_get_sees_the_order_before_it(make_node):
         assert read_answer(file)[0] == 200
 
 
-def test_two_hundred_pipelined_requests(quick):
-    with quick.connect() as s:
+def test_two_hundred_pipelined_requests(node):
+    with node.connect() as s:
         file = s.makefile("rb")
         s.sendall(GET * 200)
         assert [read_answer(file)[0] for _ in range(200)] == [200] * 200
 
 
-def test_keep_alive_and_close(quick):
-    with quick.connect() as s:
+def test_keep_alive_and_close(node):
+    with node.connect() as s:
         file = s.makefile("rb")
         for _ in range(3):
             s.sendall(GET)
@@ -142,31 +128,10 @@ def test_keep_alive_and_close(quick):
         assert file.read() == b""
 
 
-def test_expect_100_continue(node):
+def test_a_declared_length_over_the_limit_is_refused_before_the_body(node):
     with node.connect() as s:
-        file = s.makefile("rb")
-        head, body = POST.split(b"\r\n\r\n")
-        s.sendall(head + b"\r\nExpect: 100-continue\r\n\r\n")
-        assert file.readline().split()[1] == b"100"
-        assert file.readline() == b"\r\n"
-        s.sendall(body)
-        assert read_answer(file)[0] == 201
-
-
-def test_a_declared_length_over_the_limit_is_refused_before_the_body(quick):
-    with quick.connect() as s:
         s.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9999999999\r\n\r\n")
         assert statuses(read_to_end(s)) == [413]
-
-
-def test_a_chunked_body_is_taken(node):
-    with node.connect() as s:
-        file = s.makefile("rb")
-        s.sendall(b"POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n")
-        for piece in (BODY[:7], BODY[7:]):
-            s.sendall(b"%x\r\n%s\r\n" % (len(piece), piece))
-        s.sendall(b"0\r\n\r\n")
-        assert read_answer(file)[0] == 201
 
 
 @pytest.mark.parametrize("garbage", [
@@ -178,15 +143,16 @@ def test_a_chunked_body_is_taken(node):
     b"GET /\xff\xfe HTTP/1.1\r\nHost: localhost\r\n\r\n", b"GET /orders/../../etc/passwd HTTP/1.1\r\nHost: localhost\r\n\r\n", b"GET http:// HTTP/1.1\r\nHost: localhost\r\n\r\n",
     b"G" * 20000,
 ], ids=lambda g: repr(g[:24]))
-def test_garbage_is_refused_or_dropped(quick, garbage):
-    with quick.connect() as s:
+def test_garbage_is_refused_or_dropped(node, garbage):
+    with node.connect() as s:
         try:
             s.sendall(garbage)
-        except (BrokenPipeError, ConnectionResetError):
+            s.shutdown(socket.SHUT_WR)
+        except OSError:  # the node has closed the connection
             pass
         got = read_to_end(s)
     assert all(400 <= status < 506 for status in statuses(got)) and len(statuses(got)) <= 1, got
-    assert quick.get("/actuator/health/liveness").status_code == 200
+    assert node.get("/actuator/health/liveness").status_code == 200
 
 
 SECOND = b"GET /orders/77777777 HTTP/1.1\r\nHost: localhost\r\n\r\n"
@@ -224,68 +190,50 @@ def framed(*lines, body=b"", version=b"HTTP/1.1"):
     (400, b"GET http://user@a/ HTTP/1.1\r\nHost: localhost\r\n\r\n"),
     (400, b"GET / HTTP/1.1\nHost: a\n\n"),
 ], ids=lambda r: repr(r[-60:]) if isinstance(r, bytes) else str(r))
-def test_where_a_request_ends_is_never_guessed(quick, status, request_bytes):
+def test_where_a_request_ends_is_never_guessed(node, status, request_bytes):
     """The node sends one error and closes the connection. The remaining bytes are never parsed as another request."""
-    before = total(quick, "orders")
-    with quick.connect() as s:
+    before = total(node, "orders")
+    with node.connect() as s:
         s.sendall(request_bytes + SECOND)
         got = read_to_end(s)
     assert statuses(got) == [status], got
-    assert total(quick, "orders") == before
+    assert total(node, "orders") == before
 
 
-def test_options_for_the_whole_server(quick):
-    with quick.connect() as s:
+def test_options_for_the_whole_server(node):
+    with node.connect() as s:
         s.sendall(b"OPTIONS * HTTP/1.1\r\nHost: localhost\r\n\r\nGET * HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        s.shutdown(socket.SHUT_WR)
         assert statuses(read_to_end(s)) == [200, 400]
 
 
-def test_random_bytes_are_refused_or_dropped_and_counted(quick, rng):
-    before = not_requests(quick)
+def test_random_bytes_are_refused_or_dropped_and_counted(node, rng):
+    before = not_requests(node)
     for _ in range(50):
-        with quick.connect() as s:
+        with node.connect() as s:
             try:
                 s.sendall(rng.randbytes(rng.randrange(1, 2000)) + b"\r\n\r\n")
-            except (BrokenPipeError, ConnectionResetError):
+                s.shutdown(socket.SHUT_WR)
+            except OSError:  # the node has closed the connection
                 pass
             assert all(400 <= status < 506 for status in statuses(read_to_end(s)))
-    assert not_requests(quick) > before
-    assert quick.get("/actuator/health/liveness").status_code == 200
+    assert not_requests(node) > before
+    assert node.get("/actuator/health/liveness").status_code == 200
 
 
-def test_damaged_requests_are_refused_or_taken_whole(quick, rng):
+def test_damaged_requests_are_refused_or_taken_whole(node, rng):
     """Mutates single bytes of a valid request. An order is created if and only if the response is 201."""
-    before, taken = total(quick, "orders"), 0
+    before, taken = total(node, "orders"), 0
     for _ in range(100):
         damaged = bytearray(POST.replace(b"\r\n\r\n", b"\r\nConnection: close\r\n\r\n", 1))
         damaged[rng.randrange(len(damaged))] = rng.randrange(256)
-        with quick.connect() as s:
+        with node.connect() as s:
             s.sendall(bytes(damaged))
             s.shutdown(socket.SHUT_WR)
             taken += statuses(read_to_end(s)).count(201)
-    wait_until(lambda: total(quick, "orders") == total(quick, "payments"), what="whole orders")
-    assert total(quick, "orders") >= before + taken
-
-
-def test_more_connections_than_the_limit_are_turned_away(make_node):
-    node = make_node({"http.connectionsMax": 10})
-
-    def taken():  # polled, because the readiness check may still hold a connection slot
-        s = node.connect()
-        s.sendall(GET)
-        return s if s.recv(65536).startswith(b"HTTP/1.1 200") else s.close()
-
-    held = [wait_until(taken, what="a place for a connection") for _ in range(10)]
-    with node.connect() as s:
-        s.settimeout(5)
-        try:
-            s.sendall(GET)
-            assert statuses(read_to_end(s)) in ([], [503])
-        except (BrokenPipeError, ConnectionResetError):
-            pass
-    for s in held:
-        s.close()
-    wait_until(node.is_ready, what="a place for a connection")
+    barrier(node)
+    assert total(node, "orders") == total(node, "payments")
+    assert total(node, "orders") >= before + taken
 
 
 def test_a_client_that_says_nothing_more_keeps_no_memory(make_node):

@@ -13,7 +13,7 @@ import threading
 
 import requests
 
-from crema import BINARY, PROGRAMS, books_balance, id_of, run_ok, wait_until
+from crema import BINARY, DEADLINE_S, PROGRAMS, books_balance, id_of, run_ok, wait_until
 
 RECENT = 300
 REPLAYED_MAX = 3000
@@ -31,7 +31,7 @@ class Asked:
     status: int | None = None
     answer: tuple | None = None  # status, Location and body of the 2xx response
 
-    def ask(self, session, base, timeout_s=30):
+    def ask(self, session, base, timeout_s=DEADLINE_S):
         reply = session.request(self.method, base + self.path, json=self.body, headers={"Idempotency-Key": self.key}, timeout=timeout_s)
         self.status = reply.status_code
         if reply.ok:
@@ -48,7 +48,7 @@ class Asked:
         def answered():
             reply = self.ask(node.session, node.base)
             return reply.status_code not in refusals and [reply]
-        return wait_until(answered, 60, f"an answer for key {self.key}")[0]
+        return wait_until(answered, f"an answer for key {self.key}")[0]
 
     def made(self):
         return id_of(self.answer[1])
@@ -73,7 +73,7 @@ class Person:
 
     def delete(self, path, usual):
         """Sends no key, because DELETE is idempotent."""
-        reply = self.session.delete(self.load.node.base + path, timeout=30)
+        reply = self.session.delete(self.load.node.base + path, timeout=self.load.patience_s)
         self.note(reply, "DELETE", path, usual)
         return reply.status_code
 
@@ -95,7 +95,7 @@ class Load:
 
     def __init__(self, node, story, rng, number, refusals=frozenset()):
         self.node, self.story, self.round, self.refusals = node, story, number, refusals
-        self.patience_s = 2 if refusals else 30
+        self.patience_s = 2 if refusals else DEADLINE_S  # a client that gives up leaves an unknown outcome, as a refusal does
         self.over = threading.Event()
         self.asked, self.errors, self.odd = [], [], collections.Counter()
         people = [(act, Person(self, n, random.Random(rng.random()))) for n, act in enumerate(story.people())]
@@ -118,7 +118,7 @@ class Load:
     def end(self):
         self.over.set()
         for thread in self.threads:
-            thread.join(60)
+            thread.join(DEADLINE_S)
             assert not thread.is_alive()
         assert not self.errors, self.errors
         assert not self.odd, f"refusals before the crash: {self.odd}"
@@ -165,7 +165,7 @@ def stopped_data(node):
 
 
 def verify(system, data, *more):
-    run_ok("verify", "--system", system, "--data", data, *more, binary=PROGRAMS.get(system, BINARY), timeout=120)
+    run_ok("verify", "--system", system, "--data", data, *more, binary=PROGRAMS.get(system, BINARY))
 
 
 def kill_9_at_random_moments(node, story, rng, rounds, stop_and_get_data=stopped_data, refusals=frozenset()):

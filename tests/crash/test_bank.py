@@ -5,7 +5,7 @@ import collections
 import pytest
 
 from cluster import Cluster, answered
-from crema import all_events, all_rows, nothing_under_way, wait_until_equal
+from crema import all_events, all_rows, barrier
 from microservices import Microservices
 from rounds import Story, kill_9_at_random_moments
 from test_cluster_crash import TOKEN, AsOneNode, backed_up_data
@@ -41,7 +41,7 @@ class Bank(Story):
         return [transfer] * 6 + [read]
 
     def check(self, node):
-        nothing_under_way(node)
+        barrier(node)
         transfers = dict(all_rows(node, "transfers"))
         for a in self.answered("POST"):
             assert a.body.items() <= transfers[a.made()].items()
@@ -51,7 +51,7 @@ class Bank(Story):
             expected[t["payer"]] -= t["amount"] + t["express"]
             expected[t["payee"]] += t["amount"]
             expected["bank"] += t["express"]
-        wait_until_equal(lambda: {a["owner"]: a["balance"] for _, a in all_rows(node, "accounts")}, lambda: dict(expected), "the balances")
+        assert {a["owner"]: a["balance"] for _, a in all_rows(node, "accounts")} == dict(expected)
 
         balances = dict(OPENED_WITH)
         for event in all_events(node):

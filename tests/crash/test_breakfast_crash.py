@@ -3,7 +3,7 @@
 import collections
 import itertools
 
-from crema import all_events, all_rows, nothing_under_way, total, wait_until
+from crema import all_events, all_rows, barrier
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "breakfast"
@@ -44,8 +44,7 @@ class Breakfast(Story):
             me.send("PATCH", f"/deliveries/{order_id}", {"status": COMPLETED}, {200, 404, 409})  # not known yet; canceled
 
     def check(self, node):
-        wait_until(lambda: len({total(node, c) for c in ("orders", "pays", "deliveries", "myOrders")}) == 1, 60, "one of each for every order")
-        nothing_under_way(node)
+        barrier(node)
         orders, pays, deliveries = (dict(all_rows(node, c)) for c in ("orders", "pays", "deliveries"))
         self.exist_once([o["qty"] for o in orders.values()], lambda body: body["qty"])
         for a in self.answered("POST"):
@@ -65,8 +64,7 @@ class Breakfast(Story):
         # Stock plus uncanceled orders equals the supply, and the view agrees.
         stocks = {i: c["stock"] for i, c in all_rows(node, "foodCatalogs")}
         assert {i: stocks[i] + standing[i] for i in SUPPLIED} == SUPPLIED and min(stocks.values()) >= 0
-        wait_until(lambda: sorted((r["foodCatalogId"], r["stock"]) for _, r in all_rows(node, "foodCatalogViews")) == sorted(stocks.items()), 30,
-                   "the catalogue's view")
+        assert sorted((r["foodCatalogId"], r["stock"]) for _, r in all_rows(node, "foodCatalogViews")) == sorted(stocks.items())
         told = [e["stock"] for e in all_events(node, type="StockChanged")]
         assert min(told, default=0) >= 0
 
@@ -76,11 +74,10 @@ class Breakfast(Story):
         for order_id in self.canceled:
             assert orders[order_id]["status"] == CANCELLED
 
-        def shown():
-            rows = [r for _, r in all_rows(node, "myOrders")]
-            return sorted(r["orderid"] for r in rows) == sorted(orders) and all(
-                r["status"] == orders[r["orderid"]]["status"] and r["deliveryid"] and r["qty"] == orders[r["orderid"]]["qty"] for r in rows)
-        wait_until(shown, 30, "the view", pause_s=0.2)
+        rows = [r for _, r in all_rows(node, "myOrders")]
+        assert sorted(r["orderid"] for r in rows) == sorted(orders)
+        for r in rows:
+            assert r["status"] == orders[r["orderid"]]["status"] and r["deliveryid"] and r["qty"] == orders[r["orderid"]]["qty"]
         assert node.get("/actuator/deadletters").json() == []
 
 

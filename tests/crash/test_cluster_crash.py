@@ -65,7 +65,7 @@ def backed_up_data(node):
     back_up(node.door, directory, "--token", TOKEN)
     node.stop()
     restored = directory.with_name("restored")
-    run_ok("restore", directory, "--data", restored, binary=PROGRAMS.get(node.system, BINARY), timeout=120)
+    run_ok("restore", directory, "--data", restored, binary=PROGRAMS.get(node.system, BINARY))
     return restored
 
 
@@ -147,5 +147,6 @@ def wires():
 
 
 def test_any_trouble_between_nodes(tmp_path, wires, rng, rounds):
-    with Cluster(tmp_path, settings={"http.managementToken": TOKEN}, network=wires) as cluster:
+    # The longer faults must outlast the peer timeout, so that connections are closed and made again.
+    with Cluster(tmp_path, settings={"http.managementToken": TOKEN, "cluster.peerTimeoutMs": 3000}, network=wires) as cluster:
         kill_9_at_random_moments(Troubled(cluster.start(), rng, wires), Cafeteria(), rng, rounds, backed_up_data, {503, 504})

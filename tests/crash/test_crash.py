@@ -8,7 +8,7 @@ drink, and is counted once in its month.
 
 import collections
 
-from crema import all_rows, nothing_under_way, order_body, total, wait_until, wait_until_equal
+from crema import all_rows, barrier, order_body
 from rounds import Story, kill_9_at_random_moments
 
 CUSTOMERS, CANCELERS, BARISTAS = 6, 1, 2
@@ -54,9 +54,7 @@ class Cafeteria(Story):
             self.patched.append((drink_id, status))
 
     def check(self, node):
-        settled(node)
-        wait_until(lambda: cancels_are_settled(node), 30, "every cancel is settled", pause_s=0.2)
-        nothing_under_way(node)
+        barrier(node)
         orders, payments, drinks = (dict(all_rows(node, c)) for c in ("orders", "payments", "drinks"))
 
         # Every acknowledged order exists. No order is duplicated, or exists without a request.
@@ -77,12 +75,12 @@ class Cafeteria(Story):
             shown = "OrderCanceled" if gone else {"PaymentApproved": "Ordered"}.get(drink["status"], drink["status"])
             pages[payment["orderId"]], infos[payment["orderId"]] = shown, drink["status"]
         for view, statuses in [("mypages", pages), ("orderinfos", infos)]:
-            wait_until_equal(lambda: {r["orderId"]: r["status"] for _, r in all_rows(node, view)}, lambda: statuses, view)
+            assert sorted((r["orderId"], r["status"]) for _, r in all_rows(node, view)) == sorted(statuses.items()), view
 
         # Sales totals equal the totals of uncanceled payments, and the ledger accounts for them.
         sales = {(s["phoneNumber"], s["yyyymm"]): s["sumAmt"] for _, s in all_rows(node, "sales")}
         assert sales == dict(standing)
-        wait_until_equal(lambda: ledger_of(node), lambda: standing, "salePages")
+        assert ledger_of(node) == standing
 
         # Acknowledged drink updates and cancellations persist.
         for drink_id, status in self.patched:
@@ -90,21 +88,6 @@ class Cafeteria(Story):
         for order_id in self.canceled:
             assert orders[order_id]["status"] == "OrderCanceled" or drink_of[order_id]["status"] in PROGRESS[1:]
         assert node.get("/actuator/deadletters").json() == []
-
-
-def settled(node):
-    """No message is in flight, and the views are current."""
-    def quiet():
-        if any(c.get("outbox", 0) for c in node.get("/actuator/contexts").json()):
-            return False
-        return len({total(node, c) for c in ("orders", "payments", "drinks", "mypages", "orderinfos")}) == 1
-    wait_until(quiet, 60, "everything is settled")
-
-
-def cancels_are_settled(node):
-    """Every canceled order has a canceled payment, so all sagas are complete."""
-    orders, payments = dict(all_rows(node, "orders")), dict(all_rows(node, "payments"))
-    return all((o["status"] == "OrderCanceled") == (payments[i]["status"] == "PaymentCanceled") for i, o in orders.items())
 
 
 def test_kill_9_at_random_moments(make_node, rng, cafeteria_rounds):

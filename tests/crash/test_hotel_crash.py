@@ -4,7 +4,7 @@ import collections
 import datetime
 import itertools
 
-from crema import all_rows, nothing_under_way, total, wait_until
+from crema import all_rows, barrier
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "hotel"
@@ -46,8 +46,7 @@ class Hotel(Story):
             assert a.status == (409 if taken else 201), reply.text
 
     def check(self, node):
-        nothing_under_way(node)
-        wait_until(lambda: len({total(node, c) for c in ("books", "payments", "mypages")}) == 1, 60, "one of each for every booking")
+        barrier(node)
         books, payments = dict(all_rows(node, "books")), dict(all_rows(node, "payments"))
         self.exist_once([b["guestId"] for b in books.values()], lambda body: body["guestId"])
         for a in self.answered("POST"):
@@ -70,7 +69,6 @@ class Hotel(Story):
             assert all(one[1] <= next_one[0] for one, next_one in itertools.pairwise(sorted(stays))), stays
 
         # Every notification exists exactly once.
-        wait_until(lambda: total(node, "notifications") >= sum(4 if b["status"] == "Booked" else 6 for b in books.values()), 60, "all notifications")
         said = [(n["bookId"], n["to"], n["text"]) for _, n in all_rows(node, "notifications")]
         assert len(said) == len(set(said))
         count = collections.Counter(book_id for book_id, _, _ in said)
@@ -78,12 +76,10 @@ class Hotel(Story):
         guests = {b["bookId"]: (f"guest {b['guestId']}", f"host {b['hostId']}") for b in books.values()}
         assert all(to in guests[book_id] for book_id, to, _ in said)
 
-        def shown():
-            rows = dict(all_rows(node, "mypages"))
-            return rows.keys() == books.keys() and all(
-                (r["bookStatus"], r["payStatus"]) == (books[i]["status"], payments[i]["status"]) and r["guestId"] == books[i]["guestId"]
-                for i, r in rows.items())
-        wait_until(shown, 30, "the view", pause_s=0.2)
+        rows = dict(all_rows(node, "mypages"))
+        assert rows.keys() == books.keys()
+        for i, r in rows.items():
+            assert (r["bookStatus"], r["payStatus"], r["guestId"]) == (books[i]["status"], payments[i]["status"], books[i]["guestId"])
         assert node.get("/actuator/deadletters").json() == []
 
 

@@ -17,14 +17,14 @@ import pytest
 import requests
 
 from cluster import Cluster, answered
-from crema import ANSWER_DEADLINE_S, REPOSITORY, id_of, wait_until
+from crema import DEADLINE_S, REPOSITORY, id_of, wait_until
 from test_cluster_crash import AsOneNode
 
 SYSTEM = "breakfast"
 MODULE = REPOSITORY / "tests" / "crash" / "linearizability"
 FOODS = 3  # few, for high contention
 CRASHES = 3  # per round; each round has new foods, because unanswered writes slow Porcupine down
-PATIENCE_S = [30, 30, 30, 30, 0, 0]  # per client
+PATIENCE_S = [DEADLINE_S] * 4 + [0] * 2  # per client
 NOT_DONE = "not-done"
 VALUES = itertools.count(1)  # each write has a unique value
 
@@ -66,7 +66,7 @@ class Person:
         executed."""
         url = f"{self.rng.choice(self.nodes).base}/foodCatalogs/{food}"
         try:
-            answer = self.session.request(method, url, timeout=ANSWER_DEADLINE_S, **request)
+            answer = self.session.request(method, url, timeout=DEADLINE_S, **request)
         except requests.RequestException:
             return None
         if answer.status_code in (503, 504):
@@ -131,7 +131,7 @@ def history_of_crashes(node, rng):
                 node.kill9()
                 node.start()
             noted = [len(person.history) for person in people]
-            wait_until(lambda: sum(len(person.history) for person in people) > sum(noted) + 100, 30, "people go on")
+            wait_until(lambda: sum(len(person.history) for person in people) > sum(noted) + 100, "people go on")
         finally:
             over.set()
     return [operation for life in lives for operation in life.result()]
@@ -145,7 +145,7 @@ class Moving(AsOneNode):
     def kill9(self):
         name = self.drained or self.rng.choice(sorted(self.cluster.nodes))
         path = f"/actuator/cluster/{name}/{'add' if self.drained else 'drain'}"
-        wait_until(lambda: self.door.post(path, headers=self.door.as_manager).ok, 30, path)
+        wait_until(lambda: self.door.post(path, headers=self.door.as_manager).ok, path)
         self.drained = None if self.drained else name
         threading.Event().wait(self.rng.uniform(0, 1.5))  # randomizes the crash time; not a wait for a result
         super().kill9()
@@ -153,7 +153,7 @@ class Moving(AsOneNode):
     def start(self):
         self.dead.launch()  # a drained node never becomes ready
         self.dead = None
-        self.cluster.wait_for_members(self.cluster.nodes, 60)
+        self.cluster.wait_for_members(self.cluster.nodes)
 
 
 @pytest.mark.parametrize("nodes, shards, replicas", [(3, 1, 0), (3, 3, 0), (4, 4, 3)])

@@ -3,7 +3,7 @@
 import datetime
 import itertools
 
-from crema import all_rows, nothing_under_way, total, wait_until
+from crema import all_rows, barrier
 from resources import instant
 from rounds import Story, kill_9_at_random_moments
 
@@ -33,8 +33,7 @@ class Preorder(Story):
             self.canceled.append(reservation)
 
     def check(self, node):
-        wait_until(lambda: len({total(node, c) for c in ("preReservations", "payments", "receipts")}) == 1, 60, "one of each for every reservation")
-        nothing_under_way(node)
+        barrier(node)
         standing, payments, receipts = (dict(all_rows(node, c)) for c in ("preReservations", "payments", "receipts"))
 
         # Exactly the uncancelled reservations have one payment and one receipt, due 21 days after the payment to the millisecond.
@@ -49,14 +48,14 @@ class Preorder(Story):
             assert instant(receipt["expectedDeliveryAt"]) - instant(paid["createdAt"]) == datetime.timedelta(days=21)
 
         # The view has each acknowledged reservation once. In a cancelled one, all parts are cancelled.
-        def shown():
-            rows = dict(all_rows(node, "myReservations"))
-            return rows.keys() >= standing.keys() and all(
-                r["paymentStatus"] == "paid" and r["receiptStatus"] == "issued" and r["reservationStatus"] == "order" if i in standing else
-                r["reservationStatus"] == "reservation_cancelled" and r["paymentStatus"] in (None, "payment_cancelled")
-                and r["receiptStatus"] in (None, "receipt_cancelled") for i, r in rows.items())
-        wait_until(shown, 30, "the view", pause_s=0.2)
         rows = dict(all_rows(node, "myReservations"))
+        assert rows.keys() >= standing.keys()
+        for i, r in rows.items():
+            if i in standing:
+                assert (r["reservationStatus"], r["paymentStatus"], r["receiptStatus"]) == ("order", "paid", "issued")
+            else:
+                assert r["reservationStatus"] == "reservation_cancelled"
+                assert r["paymentStatus"] in (None, "payment_cancelled") and r["receiptStatus"] in (None, "receipt_cancelled")
         assert all(r["preReservationId"] == i for i, r in rows.items())
         self.exist_once([r["userId"] for r in rows.values() if r["paymentStatus"]], lambda body: body["userId"])
         for a in self.answered("POST"):

@@ -3,7 +3,7 @@
 import collections
 import itertools
 
-from crema import all_rows, nothing_under_way, total, wait_until
+from crema import all_rows, barrier
 from rounds import Story, kill_9_at_random_moments
 
 SYSTEM = "rewards"
@@ -28,8 +28,7 @@ class Rewards(Story):
             me.send("PATCH", f"/wallets/{wallet}", {"status": "Exchanged"}, {200, 404, 409})  # not there yet; exchanged already
 
     def check(self, node):
-        wait_until(lambda: len({total(node, c) for c in ("missions", "rewards", "wallets", "mypages")}) == 1, 60, "one of each for every mission")
-        nothing_under_way(node)
+        barrier(node)
         missions, rewards, wallets, gifts = (dict(all_rows(node, c)) for c in ("missions", "rewards", "wallets", "gifts"))
         self.exist_once([m["customerId"] for m in missions.values()], lambda body: body["customerId"])
         for a in self.answered("POST"):
@@ -37,6 +36,7 @@ class Rewards(Story):
 
         # Each mission has its reward, each reward its wallet.
         assert {m["rewardId"]: i for i, m in missions.items()} == {i: r["missionId"] for i, r in rewards.items()}
+        assert len(missions) == len(rewards)
         assert sorted(w["rewardId"] for w in wallets.values()) == sorted(rewards)
         for wallet in wallets.values():
             assert wallet["customerId"] == rewards[wallet["rewardId"]]["customerId"] == missions[rewards[wallet["rewardId"]]["missionId"]]["customerId"]
@@ -52,13 +52,12 @@ class Rewards(Story):
         asked = collections.Counter(int(a.path.rsplit("/", 1)[1]) for a in self.answered("PATCH"))
         assert asked.keys() <= exchanged and set(asked.values()) <= {1}
 
-        def shown():
-            rows = [r for _, r in all_rows(node, "mypages")]
-            return sorted(r["missionId"] for r in rows) == sorted(missions) and all(
-                r["rewardId"] and r["walletId"] and (r["giftId"] is not None) == (r["walletId"] in exchanged)
-                and (r["customerId"], r["missionStatus"]) == (missions[r["missionId"]]["customerId"], "Achieved")
-                and r["rewardStatus"] == rewards[r["rewardId"]]["status"] and r["walletStatus"] == wallets[r["walletId"]]["status"] for r in rows)
-        wait_until(shown, 30, "the view", pause_s=0.2)
+        rows = [r for _, r in all_rows(node, "mypages")]
+        assert sorted(r["missionId"] for r in rows) == sorted(missions)
+        for r in rows:
+            assert r["rewardId"] and r["walletId"] and (r["giftId"] is not None) == (r["walletId"] in exchanged)
+            assert (r["customerId"], r["missionStatus"]) == (missions[r["missionId"]]["customerId"], "Achieved")
+            assert r["rewardStatus"] == rewards[r["rewardId"]]["status"] and r["walletStatus"] == wallets[r["walletId"]]["status"]
         assert node.get("/actuator/deadletters").json() == []
 
 

@@ -1,7 +1,7 @@
 """Orders that take stock in several shards, on three nodes that are killed: each commits whole or leaves nothing."""
 
 from cluster import Cluster
-from crema import all_rows, nothing_under_way, run, wait_until_equal
+from crema import all_rows, barrier, run
 from rounds import Story, kill_9_at_random_moments
 from test_cluster_crash import TOKEN, AsOneNode, backed_up_data
 
@@ -18,12 +18,12 @@ class Warehouse(Story):
         return [order] * 6
 
     def check(self, node):
-        nothing_under_way(node)
+        barrier(node)
         orders = [order for _, order in all_rows(node, "orders")]
         self.exist_once([order["buyer"] for order in orders], lambda body: body["buyer"])
-        wait_until_equal(lambda: sum(INITIAL_STOCK - stock["left"] for _, stock in all_rows(node, "stocks")), lambda: 3 * len(orders), "the stock taken")
-        wait_until_equal(lambda: [node.get("/reports/1").json().get(name) for name in ("orders", "units")],
-                         lambda: [len(orders), 3 * len(orders)], "the report")
+        assert sum(INITIAL_STOCK - stock["left"] for _, stock in all_rows(node, "stocks")) == 3 * len(orders)
+        report = node.get("/reports/1").json()
+        assert (report["orders"], report["units"]) == (len(orders), 3 * len(orders))
 
     def finish(self, node, rng):
         traced = run("trace", f"order/{self.known[-1]}", "--url", node.base, "--token", TOKEN, binary=node.door.binary).stdout

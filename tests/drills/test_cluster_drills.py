@@ -1,7 +1,6 @@
 """A three-node cluster: any node serves requests, and any node may fail."""
 
 import concurrent.futures
-import itertools
 import os
 import shutil
 import threading
@@ -10,8 +9,8 @@ import time
 import pytest
 import requests
 
-from cluster import Cluster, answered, back_up, from_all_shards, place_with_key, transfer_leadership
-from crema import ANSWER_DEADLINE_S, drink_of, mypages, order_body, place, run, run_ok, total, wait_until
+from cluster import Cluster, answered, await_status, back_up, from_all_shards, insist, place_with_key, transfer_leadership
+from crema import DEADLINE_S, await_log, drink_of, mypages, order_body, place, run, run_ok, total, wait_until
 
 
 @pytest.fixture
@@ -19,11 +18,6 @@ def cluster(tmp_path):
     made = Cluster(tmp_path)
     yield made.start()
     made.end()
-
-
-def wait_for_log(node, text):
-    log = node.data / "logs" / "crema.log"
-    wait_until(lambda: log.exists() and text in log.read_text(), 20, f"'{text}' in the log")
 
 
 def test_any_node_answers_and_sees_what_was_answered_before(cluster, phone):
@@ -35,7 +29,7 @@ def test_any_node_answers_and_sees_what_was_answered_before(cluster, phone):
             assert total(other, "orders") == count
     drink_of(nodes[1], order_id)
     for node in nodes:
-        wait_until(lambda: len(mypages(node, phone)) == count, what="the view")
+        assert len(mypages(node, phone)) == count
     told = run("cluster", "status", "--url", nodes[2].base).stdout
     assert "led by" in told and "follower" in told and "(asked)" in told
 
@@ -44,7 +38,7 @@ def test_a_stopped_context_stays_stopped_under_the_next_leader(cluster):
     leader, (other, _) = cluster.leader_and_followers()
     leader.context("payment").stop()
     leader.kill9()
-    wait_until(lambda: other.get("/actuator/contexts", headers=other.as_manager).ok, 30, "the next leader")
+    from_all_shards(other, "/actuator/contexts")
     refused = other.post("/orders", json=order_body()).json()
     assert (refused["outcome"], refused["detail"]) == ("not-done", "The context 'payment' is stopped; try again when it runs.")
     other.context("payment").start()
@@ -61,8 +55,8 @@ def test_a_dead_leader_is_replaced_and_comes_back(cluster, phone):
         assert after > before
         assert followers[0].get(f"/orders/{after}").status_code == 200
         leader.start()
-        applied = wait_until(lambda: cluster.status(followers[0]), what="the status")["applied"]
-        wait_until(lambda: (status := cluster.status(leader)) and status["applied"] >= applied, what="it has caught up")
+        applied = cluster.status(followers[0])["applied"]
+        await_status(leader, lambda status: status["applied"] >= applied, "it has caught up")
         assert total(leader, "orders") == 2 * (round_number + 1)
 
 
@@ -74,7 +68,7 @@ def test_two_of_three_go_on_after_a_power_cut_of_all(cluster, phone):
         run_ok("verify", "--data", node.data)
     for node in others:
         node.launch()
-    wait_until(others[0].is_ready, 20, "readiness")
+    others[0].await_ready()
     assert others[0].get(f"/orders/{order_id}").json()["phoneNumber"] == phone
     assert place_with_key(others[1], phone) > order_id
     founder.start()
@@ -103,10 +97,10 @@ def test_a_leader_whose_disk_is_full_lets_another_one_lead(tmp_path, small_disk,
         def is_known_as_full():  # a reusable log segment may give the node space for a while
             return ("its disk is full" in run("cluster", "status", "--url", other.base).stdout and
                     "is full" in run("cluster", "lead", "n1", "--url", other.base).stderr)
-        wait_until(lambda: another_leads() and is_known_as_full(), 60, "another leader")
+        wait_until(lambda: another_leads() and is_known_as_full(), "another leader")
         place(full, phone)  # any node accepts writes
         ballast.unlink()
-        wait_until(lambda: run("cluster", "lead", "n1", "--url", other.base).returncode == 0, 20, "n1 may lead again")
+        insist(other, "cluster", "lead", "n1")
         place(other, phone)
         assert total(full, "orders") == placed + 2
 
@@ -129,21 +123,23 @@ def test_a_leader_that_was_paused_finds_another_one_in_its_place(cluster, phone)
 def test_without_a_majority_nothing_is_done_and_it_is_said(cluster):
     leader, (survivor, follower) = cluster.leader_and_followers()
     others = [follower, leader]
-    place(survivor)
+    survivor.settings.update({"runtime.requestTimeoutMs": 1000, "cluster.queryTimeoutMs": 1000})  # it gets only requests that must fail
+    survivor.restart()
+    place_with_key(leader)
     for node in others:
         node.kill9()
-    refused = survivor.post("/orders", json=order_body(), timeout=60)
+    refused = survivor.post("/orders", json=order_body())
     assert refused.status_code == 503, refused.text
-    read = survivor.get("/orders", timeout=60)
+    read = survivor.get("/orders")
     assert read.status_code == 503 and "majority" in read.json()["detail"]
+    await_status(survivor, lambda status: not status["leader"] and not survivor.is_ready(), "it has no leader, and is not ready")
     old = survivor.get("/orders", headers={"Crema-Read": "local"})
     assert old.status_code == 200 and int(old.headers["Crema-Read"].removeprefix("local; lagMs=")) > 0
     assert run("cluster", "status", "--url", survivor.base).stdout.startswith("There is no leader")
-    assert not survivor.is_ready()
     for node in others:
         node.launch()
-    wait_until(survivor.is_ready, 20, "readiness")
-    assert total(survivor, "orders") in (1, 2)  # the order with an unknown outcome may exist
+    survivor.await_ready()
+    assert total(leader, "orders") in (1, 2)  # the order with an unknown outcome may exist
 
 
 def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(cluster):
@@ -153,7 +149,7 @@ def test_a_group_that_is_deleted_without_a_majority_is_not_said_to_be_kept(clust
     assert leader.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt}).status_code == 204
     for node in followers:
         node.pause()
-    refused = leader.delete("/actuator/groups/billing", timeout=60)
+    refused = leader.delete("/actuator/groups/billing")
     for node in followers:
         node.resume()
     assert refused.status_code == 503
@@ -172,12 +168,12 @@ def test_a_node_that_is_cut_off_ends_its_streams(tmp_path, leads):
     with Cluster(tmp_path, settings={"http.sseHeartbeatMs": 100, "runtime.requestTimeoutMs": 3000}) as cluster:
         cluster.start()
         node = cluster.leader() if leads else cluster.followers()[0]
-        pieces = node.get("/events?follow=true", stream=True).iter_content(None)
-        assert next(pieces) == b"\n"
+        lines = node.lines("/events?follow=true")
+        assert next(lines) == ""
         for other in cluster.running():
             if other is not node:
                 other.kill9()
-        assert len(list(itertools.islice(pieces, 100))) < 100, "the heartbeats go on"
+        assert not any(lines)  # fails if the heartbeats go on
 
 
 def test_a_node_that_lost_its_disk_comes_back_as_a_new_one(cluster, phone):
@@ -210,7 +206,7 @@ def test_another_number_of_shards_is_refused_and_changes_nothing(tmp_path, reque
 
 
 @pytest.mark.parametrize("settings, name, differing, logged", [
-    ({"cluster.shards": 3}, "n3", {"cluster.shards": 5}, "shards"),
+    ({"cluster.shards": 3}, "n3", {"cluster.shards": 5}, "with 3 shards"),
     ({}, "n2", {"phone.country": "DE"}, "phone.country='KR', not phone.country='DE'"),
 ], ids=["shards", "country"])
 def test_a_new_node_that_would_store_data_differently_joins_once_that_is_corrected(tmp_path, settings, name, differing, logged):
@@ -220,7 +216,7 @@ def test_a_new_node_that_would_store_data_differently_joins_once_that_is_correct
         odd.settings = correct | differing
         for node in cluster.nodes.values():
             node.launch()
-        wait_for_log(odd, logged)
+        await_log(odd, logged)
         odd.kill9()
         odd.settings = correct
         odd.launch()
@@ -232,7 +228,7 @@ def test_who_has_no_certificate_of_the_cluster_does_not_join(cluster, tmp_path):
     stranger.settings["cluster.join"] = cluster.nodes["n1"].settings["cluster.listen"]
     stranger.launch()
     try:
-        wait_for_log(stranger, "certificate")
+        await_log(stranger, "certificate")
         assert not stranger.is_ready()
         assert set(cluster.roles(cluster.nodes["n1"])) == {"n1", "n2", "n3"}
     finally:
@@ -245,14 +241,14 @@ def test_a_node_that_is_removed_while_it_is_down_joins_again_once_it_is_started(
     running = run("cluster", "remove", name, "--url", leader.base)
     assert running.returncode == 1 and "Stop it first" in running.stderr
     gone.kill9()
-    wait_until(lambda: run("cluster", "remove", name, "--url", leader.base).returncode == 0, 20, "its end is noticed", pause_s=0.5)
-    wait_until(lambda: name not in cluster.roles(other), what="the others forget it")
+    insist(leader, "cluster", "remove", name)  # until its end is noticed
+    await_status(other, lambda status: name not in {m["node"] for m in status["nodes"]}, "the others forget it")
     assert "no node" in run("cluster", "remove", name, "--url", leader.base).stderr
     order_id = place(other)
     gone.launch()
     cluster.wait_for_members(cluster.nodes)
     assert gone.get(f"/orders/{order_id}").status_code == 200
-    wait_for_log(gone, "removed from the cluster")
+    await_log(gone, "removed from the cluster")
 
 
 def test_a_survivor_goes_on_alone_when_the_others_are_lost_for_good(cluster, phone):
@@ -276,26 +272,27 @@ def test_a_survivor_goes_on_alone_when_the_others_are_lost_for_good(cluster, pho
     shutil.rmtree(new.data)
     new.settings["cluster.join"] = survivor.settings["cluster.listen"]
     new.launch()
-    wait_until(lambda: list(cluster.roles(new).values()).count("follower") == 1, 20, "the new node is a voter")
+    await_status(new, lambda status: [m["role"] for m in status["nodes"]].count("follower") == 1, "the new node is a voter")
     assert total(new, "orders") == 6
 
 
 def test_a_node_is_taken_out_of_service_and_back(cluster, phone):
     leader, (other, _) = cluster.leader_and_followers()
     name = cluster.name_of(leader)
-    for word in ("drain", "add"):
-        run_ok("cluster", word, name, "--url", other.base)
-        if word == "drain":
-            wait_until(lambda: not leader.is_ready() and cluster.leader() is not leader, 20, "it leads no more, and is sent nothing")
-            wait_until(lambda: "drained" in run("cluster", "status", "--url", other.base).stdout, what="the others say so")
-        else:
-            wait_until(leader.is_ready, what="readiness")
-        place_with_key(leader, phone)
+    run_ok("cluster", "drain", name, "--url", other.base)
+    await_status(other, lambda status: status["leader"] not in ("", name) and not leader.is_ready(), "it leads no more, and is sent nothing")
+    await_status(other, lambda status: any(m["drained"] for m in status["nodes"]), "the others know it")
+    assert "drained" in run("cluster", "status", "--url", other.base).stdout
+    place_with_key(leader, phone)
+    run_ok("cluster", "add", name, "--url", other.base)
+    leader.await_ready()
+    place_with_key(leader, phone)
     transfer_leadership(cluster, name, other)
-    wait_until(leader.is_ready, what="readiness")
+    leader.await_ready()
     place_with_key(leader, phone)
 
 
+@pytest.mark.timed
 def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
     """A node may report DOWN one second after losing its leader, and a busy machine may be that slow. Only earlier responses count."""
     grace_s = 0.9
@@ -310,7 +307,7 @@ def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
         with requests.Session() as probe:
             probe.trust_env = False
             while not over.wait(0.001):
-                status = probe.get(node.base + "/actuator/health/readiness", timeout=ANSWER_DEADLINE_S).status_code
+                status = probe.get(node.base + "/actuator/health/readiness", timeout=DEADLINE_S).status_code
                 if time.monotonic() >= until:
                     break
                 downs += status != 200
@@ -320,11 +317,12 @@ def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
         heir = cluster.name_of(cluster.followers()[0])
         began, over = time.monotonic(), threading.Event()
         order_at_each()  # so each node has had a leader since `began`
-        wait_until(lambda: all(node.is_ready() for node in nodes), 30, "readiness")
+        for node in nodes:
+            node.await_ready()
         with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
             probes = [pool.submit(downs_of, node, over, began + grace_s) for node in nodes]
             try:
-                wait_until(lambda: run("cluster", "lead", heir, "--url", nodes[0].base).returncode == 0, 30, f"{heir} leads")
+                insist(nodes[0], "cluster", "lead", heir)
                 order_at_each()
             finally:
                 over.set()
@@ -339,13 +337,10 @@ def test_any_node_makes_a_backup_that_a_node_alone_can_serve(cluster, make_node,
     assert alone.start().get(f"/orders/{order_id}").json()["phoneNumber"] == phone
 
 
+@pytest.mark.timed  # the faults last longer than the peer timeout
 def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
     token = {"http.managementToken": "drill", "faults.enabled": "true"}
     cluster = Cluster(tmp_path, settings=token)
-
-    def strike(node, *fault):
-        """Retries if a previously paused node does not respond yet."""
-        wait_until(lambda: run("fault", "add", *fault, "--url", node.base, "--token", "drill").returncode == 0, 20, f"the fault {fault}")
 
     with cluster:
         cluster.start()
@@ -354,12 +349,12 @@ def test_the_cluster_withstands_what_is_done_to_it_on_purpose(tmp_path, phone):
                       ["{0}->{1}", "--kind", "delay", "--delay", "20-50", "--for", "3s"], ["{0}->{1}", "--kind", "drop", "--rate", "0.3", "--for", "3s"]):
             leader, followers = cluster.leader_and_followers()
             names = [cluster.name_of(node) for node in (leader, followers[0])]
-            strike(followers[1], *(word.format(*names) for word in fault))
+            insist(followers[1], "fault", "add", *(word.format(*names) for word in fault), "--token", "drill")
             orders += 1
             place_with_key(followers[1], phone)
             if fault[0] == "shard":
-                wait_until(lambda: cluster.leader() is not leader, 20, "another one leads")
-        wait_until(lambda: followers[1].get("/actuator/faults", headers=leader.as_manager).json() == [], 20, "every fault ends by itself")
+                await_status(followers[1], lambda status: status["leader"] not in ("", names[0]), "another one leads")
+        wait_until(lambda: followers[1].get("/actuator/faults", headers=leader.as_manager).json() == [], "every fault ends by itself")
         assert {total(node, "orders") for node in cluster.nodes.values()} == {orders}
 
 

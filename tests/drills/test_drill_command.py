@@ -11,14 +11,13 @@ import subprocess
 import pytest
 import requests
 
-from crema import BINARY, REPOSITORY, run, wait_until
+from crema import BINARY, DEADLINE_S, REPOSITORY, run, wait_until
 
 SYSTEMS = sorted(path.parent.name for path in REPOSITORY.glob("behaviors/*/pages"))
 DEFINITIONS = json.loads((REPOSITORY / "app/drill/definitions.json").read_text())
 SECONDS = os.environ.get("CREMA_DRILL_SECONDS", "2")
 ROW = re.compile(r"^Crema: .*? +(\d+) +(\d+) +(\d+) +(\d+) +([\d.]+) %", re.MULTILINE)
-# A busy machine can fail these checks of `breaker` and `scale`. overload_test.cpp and cross_shard_test.cpp have them in virtual time.
-NEEDS_AN_IDLE_MACHINE = re.compile("two thirds of its capacity|a larger share|stays closed|a single customer")
+TIMED = {"breaker", "scale"}  # they check shares of a capacity
 
 
 def processes_of(directory):
@@ -51,13 +50,13 @@ def under_load(directory, *arguments, until=r" [1-9]\d* accepted,"):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-@pytest.mark.parametrize("name, measurements", [pytest.param(name, count, id=name) for name, count in
-                                                {"breaker": None, "scale": 4, "rolling": 2, "down": 3, "zombie": 1, "supervisor": 8}.items()])
+@pytest.mark.parametrize("name, measurements", [
+    pytest.param(name, count, id=name, marks=[pytest.mark.timed] if name in TIMED else [])
+    for name, count in {"breaker": None, "scale": 4, "rolling": 2, "down": 3, "zombie": 1, "supervisor": 8}.items()])
 def test_passes(tmp_path, name, measurements, system):
     ignored = {"CREMA_PAYMENT__PROVIDER": "invalid", "http_proxy": "http://127.0.0.1:1", "no_proxy": ""}
-    done = run("drill", name, system, "--seconds", SECONDS, env={**os.environ, **ignored, "TMPDIR": str(tmp_path)}, timeout=300)
-    failed = re.findall(r"^\s*FAILED  (.*)", done.stdout, re.MULTILINE)
-    assert done.returncode == bool(failed) and all(map(NEEDS_AN_IDLE_MACHINE.search, failed)), done.stdout + done.stderr
+    done = run("drill", name, system, "--seconds", SECONDS, env={**os.environ, **ignored, "TMPDIR": str(tmp_path)})
+    assert done.returncode == 0 and "FAILED" not in done.stdout, done.stdout + done.stderr
     assert leftovers(tmp_path) == []
     rows = [tuple(map(float, row)) for row in ROW.findall(done.stdout)]
     overload = DEFINITIONS[system]["breaker"]
@@ -83,7 +82,7 @@ def test_passes(tmp_path, name, measurements, system):
 
 
 def test_a_lost_disk_is_restored_and_the_missing_orders_are_counted(tmp_path):
-    done = run("drill", "disk-loss", "--seconds", SECONDS, env={**os.environ, "TMPDIR": str(tmp_path)}, timeout=300)
+    done = run("drill", "disk-loss", "--seconds", SECONDS, env={**os.environ, "TMPDIR": str(tmp_path)})
     assert done.returncode == 0 and leftovers(tmp_path) == [], done.stdout + done.stderr
     accepted = int(ROW.search(done.stdout)[1])
     stored, missing = (int(re.search(rf"{text}(\d+) of {accepted}\b", done.stdout)[1]) for text in (r"is stored \(", "Missing: "))
@@ -98,25 +97,26 @@ def test_a_signal_leaves_nothing(tmp_path, send, number):
     with under_load(tmp_path, "zombie", "--seconds", "600") as drill:
         assert len(processes_of(tmp_path)) == 3 and any(tmp_path.iterdir())
         send(drill.pid, number)
-        assert drill.wait(30) == -number
-        wait_until(lambda: not leftovers(tmp_path), 30, "the cleanup")
+        assert drill.wait(DEADLINE_S) == -number
+        wait_until(lambda: not leftovers(tmp_path), "the cleanup")
 
 
 def test_a_node_that_dies_fails_the_drill(tmp_path):
     with under_load(tmp_path, "zombie", "--seconds", "600") as drill:
         os.kill(int(next(tmp_path.glob("*/n1/lock")).read_text()), signal.SIGKILL)
-        assert drill.wait(60) == 1
+        assert drill.wait(DEADLINE_S) == 1
         assert "n1 exited unexpectedly. The end of its log:\n{" in drill.stdout.read()
         assert leftovers(tmp_path) == []
 
 
+@pytest.mark.timed  # the directory must be moved before the drill restarts the node
 def test_lost_orders_fail_the_drill(tmp_path):
     """The node restarts on an empty directory, and allocates the same ids again."""
     with under_load(tmp_path, "zombie", "--seconds", "10") as drill:
         data = next(tmp_path.glob("*/n1"))
         data.rename(data.with_name("lost"))
         assert "FAILED  Every accepted request is stored" in drill.stdout.read()
-        assert drill.wait(60) == 1
+        assert drill.wait(DEADLINE_S) == 1
 
 
 def arguments_of(pid):
@@ -133,7 +133,7 @@ def management_api(directory):
 
 def inject(directory, **fault):
     url, token = management_api(directory)
-    requests.post(f"{url}/actuator/faults", json=fault, headers={"Authorization": f"Bearer {token}"}, timeout=30).raise_for_status()
+    requests.post(f"{url}/actuator/faults", json=fault, headers={"Authorization": f"Bearer {token}"}, timeout=DEADLINE_S).raise_for_status()
 
 
 def test_a_killed_microservice_has_no_process_and_the_command_line_names_it(tmp_path):
@@ -153,13 +153,15 @@ def first_failure(drill):
     return next((line for line in drill.stdout if "FAILED" in line), "")
 
 
-@pytest.mark.parametrize("name", ["breaker", "scale"])
+@pytest.mark.timed
+@pytest.mark.parametrize("name", sorted(TIMED))
 def test_a_node_that_rejects_what_it_could_serve_fails_the_drill(tmp_path, name):
     with under_load(tmp_path, name, "--seconds", "16") as drill:
         inject(tmp_path, target="order", kind="full")
         assert "two thirds of its capacity" in first_failure(drill)
 
 
+@pytest.mark.timed  # the fault must arrive before the drill's next step
 def test_a_supervisor_that_escalates_too_early_fails_the_drill(tmp_path):
     """Crashes of the other partition use up the restarts that the bulkhead allows."""
     with under_load(tmp_path, "supervisor", "--seconds", "30") as drill:

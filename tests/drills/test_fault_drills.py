@@ -1,91 +1,41 @@
-"""Faults injected under load: acknowledged orders persist, rejected orders leave no data, and the node recovers."""
+"""Faults on real threads under load. tests/actors/fault_drills_test.cpp has each kind of fault in virtual time."""
 
-import os
-import threading
+from clients import Clients
+from crema import all_rows, barrier, dead_letters, embedded, id_of, inject, order_body, run_ok, total
 
-from crema import drink_of, embedded, inject, order_body, place, run, total, wait_until
-from wrk import wrk
-
-SECONDS = int(os.environ.get("CREMA_DRILL_SECONDS", "6"))
-TOKEN = {"Authorization": "Bearer drill"}
-SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill", "runtime.poisonAttempts": 50, "runtime.askTimeoutMs": 500}
+# The ask timeout is short because a dropped ask waits for it. Any order may be rejected here.
+SETTINGS = {"faults.enabled": "true", "runtime.poisonAttempts": 50, "runtime.askTimeoutMs": 500}
 
 
-def fired(node):
-    return {f"{f['kind']} {f['target']}": f["fired"] for f in node.get("/actuator/faults", headers=TOKEN).json()}
-
-
-def healed(node):
-    assert node.delete("/actuator/faults", headers=TOKEN).status_code == 200
-    wait_until(lambda: not any(c["outbox"] or c["mailbox"] for c in node.get("/actuator/contexts", headers=TOKEN).json()), 60, "nothing is under way")
-
-
-def chains_are_whole(node):
-    wait_until(lambda: len({total(node, c) for c in ("orders", "payments", "drinks", "orderinfos", "mypages")}) == 1, 60, "one of each for every order")
-    assert node.get("/actuator/deadletters", headers=TOKEN).json() == []
-
-
-def test_slow_payments_and_crashing_actors_under_load(make_node, tmp_path, phone):
-    node = make_node(SETTINGS)
-    inject(node, target="payment", kind="slow", delayMinMs=5, delayMaxMs=40)
-    inject(node, target="payment", kind="crash", rate=0.02)
-    inject(node, target="drink", kind="throw", rate=0.05)
-    inject(node, target="order", kind="crash", rate=0.02)
-    figures = wrk(tmp_path, node.base + "/orders", order_body(phone), SECONDS, connections=50)
-    said = fired(node)
-    healed(node)
-    assert all(said.values()), said
-    answered = figures["answers"] - figures["refused"]
-    assert answered > 100 and figures["broken"] == 0, figures
-    # Requests that the load tool abandoned on exit may also have succeeded.
-    assert answered <= total(node, "orders") <= answered + 50
-    chains_are_whole(node)
-    place(node, phone)
-    node.stop()
-    assert run("verify", "--rebuild-views", "--data", node.data).returncode == 0
-
-
-def test_lost_late_doubled_and_reordered_messages_under_load(make_node, tmp_path, phone):
-    node = make_node(SETTINGS)
+def test_crashing_actors_and_unreliable_messages_lose_and_double_nothing(make_node):
+    node, unknown = make_node(SETTINGS), []
+    inject(node, target="payment", kind="slow", delayMinMs=1, delayMaxMs=10)
+    for target, kind in (("payment", "crash"), ("drink", "throw"), ("order", "crash")):
+        inject(node, target=target, kind=kind, rate=0.04)
     for link in ("order->payment", "payment->drink", "payment->sale"):
         for kind in ("drop", "delay", "repeat", "reorder"):
             inject(node, target=link, kind=kind, rate=0.02, **({"delayMinMs": 5, "delayMaxMs": 50} if kind == "delay" else {}))
-    figures = wrk(tmp_path, node.base + "/orders", order_body(phone), SECONDS, connections=50)
-    said = fired(node)
-    healed(node)
-    assert sum(said.values()) > 10, said
-    answered = figures["answers"] - figures["refused"]
-    assert answered > 100 and figures["broken"] == 0, figures
-    assert answered <= total(node, "orders") <= answered + 50
-    chains_are_whole(node)
-    assert sum(s["sumAmt"] for s in embedded(node.get("/sales"), "sales")) == 1000 * total(node, "orders")  # each counted once
+
+    def order():
+        answer = node.post("/orders", json=order_body())
+        if answer.status_code == 201:
+            return id_of(answer.headers["Location"])
+        if answer.json().get("outcome") != "not-done":
+            unknown.append(answer.text)
+        return None
+
+    with Clients(*[order] * 20) as clients:
+        clients.await_more(400)
+        faults = node.get("/actuator/faults").json()
+        assert node.delete("/actuator/faults", headers=node.as_manager).ok
+        clients.await_more(40)
+    assert {fault["kind"] for fault in faults if fault["fired"]} == {fault["kind"] for fault in faults}
+
+    barrier(node)
+    orders = dict(all_rows(node, "orders"))
+    assert set(clients.results) <= orders.keys() and len(clients.results) <= len(orders) <= len(clients.results) + len(unknown)
+    assert {total(node, collection) for collection in ("payments", "drinks", "orderinfos", "mypages")} == {len(orders)}
+    assert sum(sale["sumAmt"] for sale in embedded(node.get("/sales"), "sales")) == 1000 * len(orders)
+    assert dead_letters(node) == []
     node.stop()
-    assert run("verify", "--rebuild-views", "--data", node.data).returncode == 0
-
-
-def test_a_context_that_fails_leaves_another_alone(make_node, phone):
-    """Every drink fails; who reads and pays does not notice."""
-    node = make_node({**SETTINGS, "runtime.askTimeoutMs": 2000})  # every order must succeed here
-    orders = [place(node, phone) for _ in range(20)]
-    for order_id in orders:
-        drink_of(node, order_id)
-    inject(node, target="drink", kind="crash")
-    over = threading.Event()
-
-    def insist():
-        while not over.is_set():
-            node.patch(f"/drinks/{orders[0]}", json={"status": "Receipted"})
-
-    insisting = [threading.Thread(target=insist) for _ in range(4)]
-    for thread in insisting:
-        thread.start()
-    for _ in range(100):
-        place(node, phone)
-    over.set()
-    for thread in insisting:
-        thread.join()
-    tree = node.get("/actuator/supervisors").json()
-    drink, payment = (next(c for c in tree["children"] if c["name"] == name) for name in ("drink", "payment"))
-    assert drink["entityAndChildRestarts"] > 0 and payment["entityAndChildRestarts"] == 0 and tree["restartsInPeriod"] == 0
-    healed(node)
-    chains_are_whole(node)
+    run_ok("verify", "--rebuild-views", "--data", node.data)

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import requests
 
-from cluster import Cluster, answered, place_with_key
+from cluster import Cluster, answered, await_report, await_status, insist, place_with_key
 from crema import order_body, run, wait_until
 
 
@@ -18,51 +18,35 @@ def cluster(tmp_path_factory):
     made.end()
 
 
-def operate(node, *words):
-    wait_until(lambda: run(*words, "--url", node.base).returncode == 0, 30, words)
-
-
-def await_report(cluster, node, problem):
-    """Orders meanwhile, so that the disks are measured often."""
-    def is_reported():
-        node.post("/orders", json=order_body())
-        return problem in str(cluster.status(node))
-    wait_until(is_reported, 60, problem, pause_s=0.1)
-
-
 def test_a_standalone_node_with_a_blocked_commit_says_so_and_serves_reads(make_node):
     node = make_node({"faults.enabled": "true"})
-    operate(node, "fault", "add", "journal", "--kind", "slow", "--delay", "60000")
+    insist(node, "fault", "add", "journal", "--kind", "slow", "--delay", "60000")
     with pytest.raises(requests.Timeout):
         requests.post(node.base + "/orders", json=order_body(), timeout=1)
-    wait_until(lambda: node.get("/actuator/health").status_code == 503, 30, "DOWN", pause_s=0.2)
+    wait_until(lambda: node.get("/actuator/health").status_code == 503, "DOWN", pause_s=0.2)
     assert "A commit has been blocked" in run("health", "--url", node.base).stdout
     assert node.is_ready() and node.get("/actuator/health/liveness").ok and node.get("/orders").ok
     node.kill9()
 
 
-@pytest.mark.parametrize("reason, fault", [
-    ("wrong_clock", ["wrong-clock", "--by", "720h"]),
-    ("stalled", ["hung-disk"]),
-    ("slow_disk", ["slow-disk", "--delay", "350"]),
-])
-def test_an_unfit_leader_gives_way_until_it_is_fit_again(cluster, reason, fault):
+def test_an_unfit_leader_gives_way_until_it_is_fit_again(cluster):
+    """tests/sim/liveness_test.cpp has the other defects: a disk that hangs, and one that is slow."""
     unfit, (other, _) = cluster.leader_and_followers()
     name = cluster.name_of(unfit)
-    operate(other, "fault", "add", f"node/{name}", "--for", "5m", "--kind", *fault)
-    await_report(cluster, other, f"{name} is unfit")
-    shown = {f'crema_cluster_unfit{{reason="{reason}"}} 1', "crema_cluster_leads 0"}
-    wait_until(lambda: shown <= set(unfit.get("/actuator/prometheus").text.splitlines()) and not unfit.is_ready(), 30, "it gives way")
+    insist(other, "fault", "add", f"node/{name}", "--for", "5m", "--kind", "wrong-clock", "--by", "720h")
+    await_report(other, f"{name} is unfit")
+    shown = {'crema_cluster_unfit{reason="wrong_clock"} 1', "crema_cluster_leads 0"}
+    wait_until(lambda: shown <= set(unfit.get("/actuator/prometheus").text.splitlines()) and not unfit.is_ready(), "it gives way")
     assert answered(lambda: other.post("/orders", json=order_body())).status_code == 201
     assert run("cluster", "lead", name, "--url", other.base).returncode == 1
-    operate(other, "fault", "clear")
-    wait_until(unfit.is_ready, 60, "readiness")
+    insist(other, "fault", "clear")
+    unfit.await_ready()
 
 
 def test_a_damaged_leader_is_rebuilt(cluster):
     damaged = cluster.leader()
-    operate(damaged, "fault", "add", "node", "--kind", "damage")
-    wait_until(lambda: (damaged.data / "differing").exists() and damaged.is_ready(), 60, "a new replica")
+    insist(damaged, "fault", "add", "node", "--kind", "damage")
+    wait_until(lambda: (damaged.data / "differing").exists() and damaged.is_ready(), "a new replica")
     cluster.wait_for_members(cluster.nodes)
 
 
@@ -71,27 +55,29 @@ def test_each_of_several_damaged_replicas_is_named_and_intact_data_stay_readable
         n1, n2, n3 = cluster.start().nodes.values()
         number = place_with_key(n1)
         for node in (n1, n2, n3):
-            wait_until(lambda: node.get(f"/orders/{number}").ok, what="the order on each node")
+            assert answered(lambda: node.get(f"/orders/{number}")).ok
         n3.kill9()
         for node in (n1, n2):
-            operate(node, "fault", "add", "node", "--kind", "damage")
+            insist(node, "fault", "add", "node", "--kind", "damage")
         for node in (n1, n2):
-            wait_until(lambda: all(f"{name} is unfit: a replica is damaged (shard 0)" in str(cluster.status(node)) for name in ("n1", "n2")))
+            for name in ("n1", "n2"):
+                await_report(node, f"{name} is unfit: a replica is damaged (shard 0)")
             assert answered(lambda: node.get(f"/orders/{number}")).status_code == 200
         n3.start()
-        wait_until(lambda: "damaged" not in str(cluster.status(n3)) and all(node.is_ready() for node in (n1, n2, n3)), 60, "both repairs")
+        await_status(n3, lambda status: "damaged" not in str(status) and all(node.is_ready() for node in (n1, n2, n3)), "both repairs")
 
 
-def test_certificates_and_duplicates_are_reported_and_leave_the_node_ready(cluster):
-    n1, n2, _ = cluster.nodes.values()
-    end = subprocess.check_output(["openssl", "x509", "-noout", "-enddate", "-in", n1.settings["cluster.certificateFile"]], text=True)
-    shown = re.search(r'{source="cluster.certificateFile"} (.+)', n1.get("/actuator/prometheus").text)[1]
-    assert float(shown) == ssl.cert_time_to_seconds(end.strip().removeprefix("notAfter="))
-    assert "certificates" not in n1.get("/actuator/health").json()["components"]
-    for kind in ("expired-certificate", "duplicate"):
-        operate(n1, "fault", "add", "node", "--kind", kind)
-    await_report(cluster, n2, "n1: A certificate of an injected fault has expired")
-    await_report(cluster, n2, "A second node with the name n1 was refused")
-    assert n1.get("/actuator/health").json()["components"]["certificates"]["status"] == "DEGRADED"
-    wait_until(n1.is_ready, 30, "readiness")
-    operate(n1, "fault", "clear")
+def test_certificates_and_duplicates_are_reported_and_leave_the_node_ready(tmp_path):
+    """A duplicate is reported only after the peer timeout. Nothing here needs a connection to stay up."""
+    with Cluster(tmp_path, settings={"faults.enabled": "true", "cluster.peerTimeoutMs": 1500}, names=["n1", "n2"]) as cluster:
+        n1, n2 = cluster.start().nodes.values()
+        end = subprocess.check_output(["openssl", "x509", "-noout", "-enddate", "-in", n1.settings["cluster.certificateFile"]], text=True)
+        shown = re.search(r'{source="cluster.certificateFile"} (.+)', n1.get("/actuator/prometheus").text)[1]
+        assert float(shown) == ssl.cert_time_to_seconds(end.strip().removeprefix("notAfter="))
+        assert "certificates" not in n1.get("/actuator/health").json()["components"]
+        for kind in ("expired-certificate", "duplicate"):
+            insist(n1, "fault", "add", "node", "--kind", kind)
+        await_report(n2, "n1: A certificate of an injected fault has expired")
+        await_report(n2, "A second node with the name n1 was refused")
+        assert n1.get("/actuator/health").json()["components"]["certificates"]["status"] == "DEGRADED"
+        n1.await_ready()

@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from browser import Browser
-from cluster import Cluster, answered
+from cluster import Cluster, answered, await_status
 from crema import run, wait_until
 from people import People
 
@@ -25,19 +25,19 @@ def cluster(tmp_path, people):
 
 
 def refusal_of(node):
-    assert node.wait_for_exit(30) == 1
+    assert node.wait_for_exit() == 1
     return node.tail(1)
 
 
-def differences(cluster, node):
-    return [problem for problem in cluster.status(node)["problems"] if ", but " in problem]
+def differences(status):
+    return [problem for problem in status["problems"] if ", but " in problem]
 
 
 def test_a_node_without_sign_in_is_refused_whenever_it_starts(cluster):
     n1, n2, n3 = cluster.nodes.values()
     keys = n3.settings.pop("security.keysFile")
     n3.launch()
-    wait_until(lambda: cluster.status(n3), 30, "the first node runs")
+    await_status(n3)
     n1.launch()
     assert "sign-in is not required here, but required on n1" in refusal_of(n3)
 
@@ -50,7 +50,7 @@ def test_a_node_without_sign_in_is_refused_whenever_it_starts(cluster):
     n1.launch(), n2.launch()
     shutil.rmtree(n3.data)
     assert refusal_of(n3.launch()).endswith("set cluster.allowOpen=sign-in")
-    wait_until(n1.is_ready_or_dead, 30, "the others serve")
+    n1.await_ready()
 
 
 def test_a_rolling_restart_opens_and_restricts(cluster, people):
@@ -62,10 +62,11 @@ def test_a_rolling_restart_opens_and_restricts(cluster, people):
             node.restart()
             assert answered(lambda: node.get("/orders")).status_code == status
             if node is nodes[0]:
-                wait_until(lambda: any("sign-in is" in d and "on n1" in d for d in differences(cluster, nodes[1])), 30, "the difference")
+                await_status(nodes[1], lambda status: any("sign-in is" in d and "on n1" in d for d in differences(status)), "the difference")
                 assert "sign-in is" in run("cluster", "status", "--url", node.base, "--token", "drill").stdout
                 assert "sign-in is" in node.get("/actuator/health", headers=node.as_manager).text
-        wait_until(lambda: not any(differences(cluster, node) for node in nodes), 30, "the nodes agree")
+        for node in nodes:
+            await_status(node, lambda status: not differences(status), "the nodes agree")
 
     roll(lambda settings: settings.update({"security.keysFile": "", "cluster.allowOpen": "sign-in"}), 200)
     roll(lambda settings: settings.update({"cluster.allowOpen": "", **people.settings}), 401)
@@ -85,4 +86,4 @@ def test_a_sign_out_holds_on_every_node(cluster, people):
     assert browser.request("DELETE", "/session").status_code == 204
     assert status_at(n1) == status_at(n2) == 401
     n3.start()
-    wait_until(lambda: status_at(n3) == 401, 30, "the restarted node knows the sign-out")
+    wait_until(lambda: status_at(n3) == 401, "the restarted node knows the sign-out")

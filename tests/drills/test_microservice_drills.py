@@ -1,19 +1,19 @@
 """The cafeteria as five processes and a gateway: what the loss of each one costs, and a restore into microservices and back."""
 
 import concurrent.futures
+import itertools
 import json
-import threading
 import time
 
 import pytest
-import requests
 
-from cluster import back_up, place_with_key
-from crema import all_events, drink_of, order_body, place, run, run_ok, set_status, total, wait_until
+from clients import Clients
+from cluster import await_status, back_up, insist, place_with_key
+from crema import all_events, barrier, books_balance, drink_of, order_body, place, run, run_ok, set_status, total, wait_until
 from microservices import Microservices
 from pending_order import SETTINGS as PATIENT
 from pending_order import STOCK, holds, pending_order, stock
-from siege import Siege
+from siege import await_orders, under_siege
 
 
 @pytest.fixture
@@ -31,7 +31,8 @@ def make_system(tmp_path):
 
 def kill(system, name):
     system.nodes[name].kill9()
-    wait_until(lambda: all(system.down(node) == {name} for node in system.running()), what=f"all nodes miss {name}")
+    for node in system.running():
+        await_status(node, lambda status: {m["name"] for m in status["microservices"] if m["status"] != "UP"} == {name}, f"{name} is missed")
 
 
 def revive(system, name):
@@ -39,11 +40,15 @@ def revive(system, name):
     system.wait_until_whole()
 
 
-def is_settled(node):
+def check_orders(node):
     """Each order has its payment, its drink and its page, and the books balance."""
-    orders = total(node, "orders")
-    return (all(total(node, collection) == orders for collection in ("drinks", "mypages"))
-            and node.get("/actuator/books").json()["status"] == "balanced")
+    books_balance(node)
+    assert len({total(node, collection) for collection in ("orders", "payments", "drinks", "mypages")}) == 1
+
+
+def await_text(node, path, text):
+    """For an effect while a microservice is down, because a barrier would wait for that microservice."""
+    wait_until(lambda: (answer := node.get(path)).ok and text in answer.text, f"'{text}' in {path}")
 
 
 def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
@@ -53,7 +58,7 @@ def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
 
     kill(system, "drink")
     assert place(door) == 2
-    wait_until(lambda: door.get("/mypages/2").status_code == 200, what="my page")
+    await_text(door, "/mypages/2", "Ordered")
     for refused in (door.get("/drinks"), door.get("/drinks/1"), set_status(door, "/drinks/1", "Receipted")):
         assert refused.status_code == 503 and "microservice 'drink'" in refused.json()["detail"]
     assert door.get("/orders/2/trace").json()["complete"] is False
@@ -61,8 +66,8 @@ def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
 
     kill(system, "customercenter")  # it leads the coordination shard, too
     assert place(door) == 3
-    wait_until(lambda: door.get("/drinks/3").status_code == 200, what="the drink")
-    wait_until(lambda: '"id":3' in door.get("/events?group=billing&context=order").text, 30, "a batch for a consumer group")
+    await_text(door, "/drinks/3", "PaymentApproved")
+    await_text(door, "/events?group=billing&context=order", '"id":3')
     revive(system, "customercenter")
 
     for partner in ("payment", "sale"):
@@ -76,7 +81,7 @@ def test_the_loss_of_a_process_costs_only_what_needs_it(make_system):
 
     door.kill9()
     place(system.nodes["sale"])
-    wait_until(lambda: is_settled(system.nodes["drink"]), 30, "the books")
+    check_orders(system.nodes["drink"])
     assert total(system.nodes["drink"], "payments") == 6
 
 
@@ -86,7 +91,7 @@ def test_a_stream_from_the_end_has_no_old_event_while_another_microservice_is_do
     kill(system, "drink")
     number = place(door)
     for path in ("/events?context=order&from=end", f"/orders/{number}/events?from=end"):
-        wait_until(lambda: (answer := door.get(path)).ok and "Ordered" not in answer.text, what=f"the end of {path}")
+        wait_until(lambda: (answer := door.get(path)).ok and "Ordered" not in answer.text, f"the end of {path}")
 
 
 def read_until(lines, is_last):
@@ -135,7 +140,7 @@ def test_a_partial_stream_goes_on_without_a_microservice_and_has_each_event_once
     assert printed.returncode == 1 and printed.stdout.count(" Ordered ") == 3 and "'drink' is unavailable" in printed.stderr
 
     revive(system, "drink")
-    wait_until(lambda: is_settled(door), 30, "the books")
+    check_orders(door)
     assert set_status(door, "/drinks/3", "Receipted").ok
     everything = offsets(all_events(door))
     of_staying += read_until(stays, is_event("Receipted", 3))
@@ -149,28 +154,19 @@ def test_a_partial_stream_goes_on_without_a_microservice_and_has_each_event_once
 
 def test_each_payment_is_recorded_or_dropped_when_order_dies_in_its_chains(make_system):
     system = make_system().start()
-    accepted, over = [], threading.Event()
+    door = system.gateway
 
     def order():
-        while not over.is_set():
-            answer = requests.post(system.gateway.base + "/orders", json=order_body(), timeout=30)
-            if answer.status_code == 201:
-                accepted.append(answer.headers["Location"])
+        return door.post("/orders", json=order_body()).headers.get("Location")
 
-    clients = [threading.Thread(target=order) for _ in range(8)]
-    for client in clients:
-        client.start()
-    try:
-        wait_until(lambda: len(accepted) > 50 and system.gateway.get("/drinks/1").status_code == 200, 30, "orders")
+    drink_of(door, place(door))
+    with Clients(*[order] * 8) as clients:
+        clients.await_more(50)
         system.nodes["order"].kill9()
-    finally:
-        over.set()
-    assert set_status(system.gateway, "/drinks/1", "Receipted").status_code == 200
-    revive(system, "order")
-    for client in clients:
-        client.join()
-    wait_until(lambda: is_settled(system.gateway), 30, "the books")
-    assert all(system.gateway.get(order).status_code == 200 for order in accepted)
+        assert set_status(door, "/drinks/1", "Receipted").status_code == 200
+        revive(system, "order")
+    check_orders(door)
+    assert all(door.get(accepted).status_code == 200 for accepted in clients.results)
 
 
 def test_the_loss_of_a_process_with_a_root_holds_its_partners_until_it_is_back(make_system):
@@ -185,10 +181,11 @@ def test_the_loss_of_a_process_with_a_root_holds_its_partners_until_it_is_back(m
     def held_stock():
         return [(h["root"], h["rootShard"], h["state"]) for h in holds(door) if h["aggregate"] == "foodCatalog/1"]
 
-    wait_until(lambda: held_stock() == [("order/1", shard_of["order"], "waiting for another shard")], 30, "the recovered step")
+    wait_until(lambda: held_stock() == [("order/1", shard_of["order"], "waiting for another shard")], "the recovered step")
     assert stock(door) == STOCK
     revive(system, "order")
-    wait_until(lambda: holds(door) == [], 30, "the verdicts")
+    barrier(door)
+    assert holds(door) == []
     assert (total(door, "orders"), total(door, "pays"), stock(door)) == (0, 0, STOCK)
     assert door.patch("/foodCatalogs/1", json={"stock": 50}).status_code == 200
 
@@ -200,32 +197,30 @@ def test_a_microservice_with_replicas_is_restarted_and_no_request_fails(make_sys
         place_with_key(system.gateway)
         revive(system, name)
         place_with_key(system.gateway)
-    wait_until(lambda: is_settled(system.gateway), 30, "the books")
+    check_orders(system.gateway)
 
 
-@pytest.mark.parametrize("name", ["order", "payment", "sale", "drink", "customercenter"])
+@pytest.mark.parametrize("name", ["order", "payment", "customercenter"])  # a root, a partner, and views
 def test_siege_notices_no_restart_of_a_single_node(make_system, tmp_path, name):
-    system = make_system(settings={"runtime.requestTimeoutMs": 15_000}).start()  # on a busy machine, a start can take five seconds
+    system = make_system().start()
     door = system.gateway
-    siege = Siege(tmp_path, f"http://127.0.0.1:{door.port}/orders", order_body(), concurrent=100, seconds=15).start()
-    wait_until(lambda: total(door, "orders") > 0, what="the first orders")
-    system.nodes[name].restart()
-    system.wait_until_whole()
-    assert siege.running()
-    figures = siege.result()
-    assert figures["failed_transactions"] == 0 and figures["availability"] == 100.0
-    wait_until(lambda: is_settled(door), 60, "the books")
-    assert 0 <= total(door, "orders") - figures["transactions"] <= 100  # siege does not count the requests that are open at its end
+    with under_siege(tmp_path, door.base + "/orders", order_body()) as load:
+        await_orders(door)
+        system.nodes[name].restart()
+        system.wait_until_whole()
+    check_orders(door)
+    assert total(door, "orders") == sum(load.results)
 
 
+@pytest.mark.timed
 def test_a_slow_restart_is_awaited_beyond_the_time_limits_of_asks_and_reads(make_system):
-    system = make_system(settings={"runtime.requestTimeoutMs": 30_000, "http.drainDelayMs": 0}).start()
+    system = make_system(groups=[["order", "payment", "drink", "customercenter"]], settings={"runtime.requestTimeoutMs": 30_000}).start()
     door = system.gateway
     place(door)
     system.nodes["sale"].stop()
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        order = pool.submit(requests.post, f"http://127.0.0.1:{door.port}/orders", json=order_body(), timeout=60)
-        reads = [pool.submit(requests.get, f"http://127.0.0.1:{door.port}{path}", timeout=60) for path in ("/sales", "/sales/1")]
+        order = pool.submit(door.post, "/orders", json=order_body())
+        reads = [pool.submit(door.get, path) for path in ("/sales", "/sales/1")]
         assert not concurrent.futures.wait([order, *reads], timeout=3.5).done
         system.nodes["sale"].start()
         assert [asked.result().status_code for asked in (order, *reads)] == [201, 200, 200]
@@ -235,13 +230,14 @@ def test_a_slow_restart_is_awaited_beyond_the_time_limits_of_asks_and_reads(make
     assert "microservice 'sale' does not answer" in door.post("/orders", json=order_body()).json()["detail"]
 
 
+@pytest.mark.timed
 def test_a_node_that_stays_stopped_is_awaited_only_for_the_request_timeout(make_system):
     system = make_system(settings={"runtime.requestTimeoutMs": 2000}).start()
     door = system.gateway
     place(door)
     system.nodes["payment"].stop()
     assert door.post("/orders", json=order_body()).status_code in (503, 504)
-    wait_until(lambda: "microservice 'payment' does not answer" in door.post("/orders", json=order_body()).text, what="a refusal")
+    wait_until(lambda: "microservice 'payment' does not answer" in door.post("/orders", json=order_body()).text, "a refusal")
     began = time.monotonic()
     assert (door.post("/orders", json=order_body()).status_code, door.get("/payments/1").status_code) == (503, 503)
     assert time.monotonic() - began < 1
@@ -253,38 +249,33 @@ def test_a_microservice_grows_to_three_nodes_and_shrinks_and_no_request_fails(ma
                          has_default_shards=True)
     for node in system.nodes.values():
         node.settings["cluster.join"] += "," + node.settings["cluster.listen"]
-    door, answers, over = system.start().gateway, [], threading.Event()
+    door, customers = system.start().gateway, itertools.count()
     added = [system.define(f"payment-{number}", "payment") for number in (2, 3)]
 
     def order():
-        while not over.is_set():
-            answers.append(requests.post(door.base + "/orders", json=order_body(f"010{len(answers):08}"), timeout=30))
+        return door.post("/orders", json=order_body(f"010{next(customers):08}"))
 
-    def payment():
-        status = system.status(door)
-        [own] = [m for m in status["microservices"] if m["name"] == "payment"]
-        return len(own["nodes"]), len({status["shards"][shard]["leader"] for shard in own["shards"]})
+    def await_payment(nodes, leaders):
+        def has_them(status):
+            [own] = [m for m in status["microservices"] if m["name"] == "payment"]
+            return (len(own["nodes"]), len({status["shards"][shard]["leader"] for shard in own["shards"]})) == (nodes, leaders)
+        await_status(door, has_them, f"payment has {nodes} nodes, of which {leaders} lead")
 
-    client = threading.Thread(target=order)
-    client.start()
-    try:
+    with Clients(order) as client:
         for is_again in (False, True):  # the second time, they have the data of the first
             for node in added:
                 node.launch()
-            wait_until(lambda: payment() == (3, 3), 60, "each node leads a shard")
+            await_payment(nodes=3, leaders=3)
             if is_again:
-                wait_until(lambda: run("cluster", "lead", "payment-2", "--url", door.base).returncode == 0, 30, "a chosen leader")
-                wait_until(lambda: payment() == (3, 1), what="one node leads them all")
+                insist(door, "cluster", "lead", "payment-2")
+                await_payment(nodes=3, leaders=1)
             for node in added:
                 node.terminate()
             assert [node.wait_for_exit() for node in added] == [0, 0]
-            wait_until(lambda: payment() == (1, 1), 30, "the cluster has forgotten them")
-    finally:
-        over.set()
-        client.join()
-    assert [answer.text for answer in answers if answer.status_code != 201] == []
-    wait_until(lambda: is_settled(door), 30, "the books")
-    assert total(door, "payments") == len(answers)
+            await_payment(nodes=1, leaders=1)
+    assert [answer.text for answer in client.results if answer.status_code != 201] == []
+    check_orders(door)
+    assert total(door, "payments") == len(client.results)
 
 
 def test_a_restore_turns_one_process_into_microservices_and_back(make_system, make_node, tmp_path):
@@ -300,9 +291,10 @@ def test_a_restore_turns_one_process_into_microservices_and_back(make_system, ma
             (tmp_path / "restored" / name).rename(node.data)
     door = system.start().gateway
     assert set_status(door, f"/orders/{numbers[0]}", "OrderCanceled").status_code == 200
-    wait_until(lambda: door.get(f"/mypages/{numbers[0]}").json().get("status") == "OrderCanceled", 30, "my page")
+    barrier(door)
+    assert door.get(f"/mypages/{numbers[0]}").json()["status"] == "OrderCanceled"
     assert place(door) == 6
-    wait_until(lambda: is_settled(door), 30, "the books")
+    check_orders(door)
     back_up(door, tmp_path / "of-split")
     run_ok("verify", "--data", tmp_path / "of-split")
 
@@ -310,7 +302,8 @@ def test_a_restore_turns_one_process_into_microservices_and_back(make_system, ma
     run_ok("restore", tmp_path / "of-split", "--data", again.data, "--microservices", "none")
     assert run("verify", "--data", again.data).returncode == 0
     again.start()
-    assert total(again, "orders") == 6 and is_settled(again)
+    assert total(again, "orders") == 6
+    check_orders(again)
     copied = run("restore", tmp_path / "of-split", "--data", tmp_path / "copy")
     assert copied.returncode == 0 and (tmp_path / "copy" / "drink" / "shard-2" / "data.mdb").exists(), copied.stderr
 

@@ -1,16 +1,15 @@
 """More nodes than replicas: a node serves requests for shards that it does not hold, and replicas move as nodes join and leave."""
 
-import concurrent.futures
 import itertools
 import json
 import re
 import shutil
-import threading
 
 import pytest
 
-from cluster import Cluster, answered, back_up, place_with_key
-from crema import all_events, all_rows, books_balance, nothing_under_way, order_body, place, run, run_ok, set_status, total, wait_until
+from clients import Clients
+from cluster import Cluster, answered, await_status, back_up, insist, place_with_key
+from crema import all_events, all_rows, barrier, books_balance, order_body, place, run, run_ok, set_status, total, wait_until
 
 FIVE = ["n1", "n2", "n3", "n4", "n5"]
 PHONES = [f"010{n:08}" for n in range(12)]
@@ -29,7 +28,7 @@ def make_cluster(tmp_path):
             node.settings["cluster.join"] = ",".join(one.settings["cluster.listen"] for one in first)
         for node in first:
             node.launch()
-        cluster.wait_for_members(names[:founders], 60)
+        cluster.wait_for_members(names[:founders])
         return cluster
     yield make
     for cluster in made:
@@ -41,23 +40,26 @@ def on_disk(node):
     return {int(shard.name.removeprefix("shard-")) for shard in node.data.glob("shard-*") if not (shard / "no-replica").exists()}
 
 
-def operate(node, *arguments):
-    """Leadership is moving meanwhile, so the response may be "try again"."""
-    def is_done():
-        told = run("cluster", *arguments, "--url", node.base)
-        return told.returncode == 0 or (arguments[0] == "remove" and "There is no node" in told.stderr)
-    wait_until(is_done, 60, f"crema cluster {arguments}", pause_s=0.2)
+def await_shards(nodes, *shards):
+    wait_until(lambda: [on_disk(node) for node in nodes] == list(shards), f"the nodes have the shards {shards}")
+
+
+def remove(node, name):
+    """Leadership is moving meanwhile, so an attempt that fails may still have removed it."""
+    def is_removed():
+        told = run("cluster", "remove", name, "--url", node.base)
+        return told.returncode == 0 or "There is no node" in told.stderr
+    wait_until(is_removed, f"the removal of {name}", pause_s=0.2)
 
 
 def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_node, tmp_path):
     cluster = make_cluster(FIVE[:4], shards=2, replicas=2)
     nodes = list(cluster.nodes.values())
-    wait_until(lambda: [on_disk(node) for node in nodes] == [{0}, {0, 1}, {1}, set()], 30, "each has its own shards only")
+    await_shards(nodes, {0}, {0, 1}, {1}, set())
     empty = nodes[-1]
     following = empty.lines("/events?follow=true")
     orders = [place_with_key(node, phone) for phone, node in zip(PHONES, itertools.cycle(nodes))]
     assert set_status(empty, f"/orders/{orders[0]}", "OrderCanceled").status_code == 200
-    nothing_under_way(empty)
     books_balance(empty)
 
     def seen(node, path, **headers):
@@ -72,25 +74,20 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     happened = all_events(nodes[1])
     assert list(itertools.islice((json.loads(line) for line in following if line), len(happened))) == happened
     grouped = {}
-
-    def takes_last_batch():
-        batch = answered(lambda: empty.get("/events", params={"group": "billing", "waitMs": 1000}))
+    while len(grouped) < len(happened):
+        batch = answered(lambda: empty.get("/events", params={"group": "billing", "waitMs": 20_000}))
         grouped.update((event["offset"], event) for event in map(json.loads, batch.text.splitlines()))
-        if batch.text:
-            answered(lambda: empty.post("/events/acknowledgements", json={"group": "billing", "receipt": batch.headers["Crema-Receipt"]}))
-        return len(grouped) >= len(happened)
-
-    wait_until(takes_last_batch, 90, "a group has read all events")
+        answered(lambda: empty.post("/events/acknowledgements", json={"group": "billing", "receipt": batch.headers["Crema-Receipt"]}))
     assert [grouped[offset] for offset in sorted(grouped)] == happened
     stale = [answered(lambda: node.patch(f"/orders/{orders[1]}", json={"status": "OrderCanceled"}, headers={"If-Match": '"99"'})) for node in nodes]
     assert {(answer.status_code, answer.json()["detail"]) for answer in stale} == {(412, stale[1].json()["detail"])}
 
     shown = run("cluster", "status", "--url", empty.base).stdout
     assert re.search(r"^n2 +\S.* 0, 1 +(up|DOWN) for", shown, re.M) and re.search(r"^n4 +none ", shown, re.M), shown
-    assert [m["replicas"] for m in wait_until(lambda: cluster.status(empty), 30)["nodes"]] == [[0], [0, 1], [1], []]
+    assert [m["replicas"] for m in await_status(empty)["nodes"]] == [[0], [0, 1], [1], []]
 
     back_up(empty, tmp_path / "backup")
-    wait_until(lambda: not [file for node in nodes for file in node.data.glob("shard-*/lent/*")], 60, "the leaders have deleted their copies")
+    wait_until(lambda: not [file for node in nodes for file in node.data.glob("shard-*/lent/*")], "the leaders have deleted their copies")
     run_ok("verify", "--data", tmp_path / "backup")
     alone = make_node(started=False)
     run_ok("restore", tmp_path / "backup", "--data", alone.data, "--shards", 1)
@@ -113,50 +110,48 @@ def test_every_node_tells_the_same_also_one_that_has_no_data(make_cluster, make_
     nodes[0].start()
     assert total(nodes[0], "orders") == len(orders)
     for name in ("n2", "n3", "n4"):
-        operate(nodes[0], "remove", name)
+        remove(nodes[0], name)
     cluster.wait_for_members(["n1"])
 
 
 def test_replicas_move_while_orders_go_on(make_cluster):
     cluster = make_cluster(FIVE, shards=4, replicas=3, founders=3)
     n1, n2, n3, n4, n5 = cluster.nodes.values()
-    over, orders = threading.Event(), []
 
     def customer(at, reads_at):
         """Retries only if a node asks for a retry."""
-        for n in itertools.takewhile(lambda _: not over.wait(0.01), itertools.count()):
+        numbers = itertools.count()
+
+        def order():
+            n = next(numbers)
             key = {"Idempotency-Key": f"{at.port}-{n}"}
             placed = answered(lambda: at.post("/orders", json=order_body(PHONES[n % len(PHONES)]), headers=key))
             assert placed.status_code == 201, placed.text
-            orders.append(placed.headers["Location"].removeprefix(at.base))
-            for path in (placed.headers["Location"].removeprefix(at.base), "/orders?size=1"):
+            made = placed.headers["Location"].removeprefix(at.base)
+            for path in (made, "/orders?size=1"):
                 found = answered(lambda: reads_at.get(path))
                 assert found.status_code == 200, found.text
             assert found.json()["page"]["totalElements"] > n
+            return made
+        return order
 
     def have(*shards):
-        wait_until(lambda: [on_disk(node) for node in cluster.running()] == list(shards), 60, f"the nodes have the shards {shards}")
+        await_shards(cluster.running(), *shards)
 
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        customers = [pool.submit(customer, n1, n3), pool.submit(customer, n3, n1)]
-        try:
-            n4.launch(), n5.launch()
-            cluster.wait_for_members(FIVE, 60)
-            have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
-            operate(n1, "drain", "n2")
-            assert [m["replicas"] for m in wait_until(lambda: cluster.status(n1))["nodes"] if m["node"] == "n2"] == [[]]
-            have({0, 2, 3}, set(), {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
-            operate(n1, "add", "n2")
-            have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
-            n5.kill9()
-            operate(n3, "remove", "n5")
-            cluster.wait_for_members(FIVE[:4], 60)
-            have({0, 2, 3}, {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
-        finally:
-            over.set()
-        for one in customers:
-            one.result()
-    assert {f"/orders/{number}" for number, _ in all_rows(n4, "orders")} == set(orders)
+    with Clients(customer(n1, n3), customer(n3, n1)) as customers:
+        n4.launch(), n5.launch()
+        cluster.wait_for_members(FIVE)
+        have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
+        insist(n1, "cluster", "drain", "n2")
+        assert [m["replicas"] for m in await_status(n1)["nodes"] if m["node"] == "n2"] == [[]]
+        have({0, 2, 3}, set(), {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
+        insist(n1, "cluster", "add", "n2")
+        have({0, 3}, {0, 1}, {0, 1, 2}, {1, 2, 3}, {2, 3})
+        n5.kill9()
+        remove(n3, "n5")
+        cluster.wait_for_members(FIVE[:4])
+        have({0, 2, 3}, {0, 1, 3}, {0, 1, 2}, {1, 2, 3})
+    assert {f"/orders/{number}" for number, _ in all_rows(n4, "orders")} == set(customers.results)
     books_balance(n2)
 
 
@@ -168,7 +163,7 @@ def test_the_number_of_replicas_changes_by_restarting_one_node_after_the_other(m
             node.settings["cluster.replicas"] = replicas
             node.restart()
             orders += [place(node, phone) for phone in PHONES[:4]]
-        wait_until(lambda: [on_disk(node) for node in nodes] == shards, 60, f"the nodes have the shards {shards}")
+        await_shards(nodes, *shards)
     assert sorted(number for number, _ in all_rows(nodes[0], "orders")) == sorted(orders)
 
 
@@ -178,20 +173,18 @@ def test_nodes_without_a_shard_do_not_begin_it_again(make_cluster):
     n1, n2, n3 = nodes = cluster.nodes.values()
     orders = [place(n1, phone) for phone in PHONES]
     n3.launch()
-    wait_until(lambda: [on_disk(node) for node in nodes] == [{0}, {1}, {2}], 60, "a shard has moved")
+    await_shards(nodes, {0}, {1}, {2})
     cluster.end()
+    n1.settings.update({"runtime.requestTimeoutMs": 1000, "cluster.queryTimeoutMs": 1000})  # it gets only a read that must fail
     n1.launch()
     n2.launch()
-
-    def leaders():
-        return [shard["leader"] for shard in (cluster.status(n1) or {"shards": []})["shards"]]
-    wait_until(lambda: leaders()[:2] == ["n1", "n2"], 30, "they lead what they have")
+    await_status(n1, lambda status: [shard["leader"] for shard in status["shards"][:2]] == ["n1", "n2"], "they lead what they have")
     assert n1.get("/orders").status_code == 503
-    wait_until(n1.is_ready, 30, "readiness for the other shards")
-    assert wait_until(leaders, 30)[2] == ""
+    n1.await_ready()  # for the other shards
+    assert await_status(n1)["shards"][2]["leader"] == ""
     n3.start()
-    wait_until(lambda: n1.get("/orders").ok, 30, "all shards answer")
-    assert sorted(number for number, _ in all_rows(n1, "orders")) == sorted(orders)
+    barrier(n2)  # all shards answer
+    assert sorted(number for number, _ in all_rows(n2, "orders")) == sorted(orders)
 
 
 def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
@@ -202,7 +195,7 @@ def test_a_node_that_lost_its_disk_gets_its_shards_again(make_cluster):
     shutil.rmtree(n1.data)
     n1.start()
     assert on_disk(n1) == {0}
-    cluster.wait_for_members(cluster.nodes, 60)
+    cluster.wait_for_members(cluster.nodes)
     n2.kill9()  # so that n1 is needed
     answered(lambda: n1.get("/orders"))  # all shards have a leader again
     orders += [place(n1, phone) for phone in PHONES]

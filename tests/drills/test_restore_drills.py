@@ -7,8 +7,9 @@ import uuid
 
 import pytest
 
-from cluster import Cluster, answered, back_up, place_with_key
-from crema import await_backup, books_balance, id_of, order_body, run, run_ok, wait_until
+from cluster import Cluster, answered, await_status, back_up, place_with_key
+from crema import await_backup, barrier, books_balance, id_of, order_body, run, run_ok, wait_until
+from losses import await_open_items
 from microservices import Microservices
 
 
@@ -28,10 +29,18 @@ def await_backups(cluster):
         await_backup(node)
 
 
-def await_totals(node, count, *collections):
-    def totals():
-        return {answered(lambda: node.get(f"/{collection}?size=1")).json()["page"]["totalElements"] for collection in collections}
-    wait_until(lambda: totals() == {count}, 30, f"{count} of each of {collections}")
+def totals(node, collections):
+    return {answered(lambda: node.get(f"/{collection}?size=1")).json()["page"]["totalElements"] for collection in collections}
+
+
+def check_totals(node, count, *collections):
+    barrier(node)
+    assert totals(node, collections) == {count}
+
+
+def await_repair(node, count, *collections):
+    """For the rows that a recovery adds or removes. No request causes that, so a barrier does not wait for it."""
+    wait_until(lambda: totals(node, collections) == {count}, f"{count} of each of {collections}")
 
 
 def recover(node, *options):
@@ -42,13 +51,13 @@ def recover(node, *options):
 
 def last_words(node):
     """Of a node that refuses to serve."""
-    assert node.launch().wait_for_exit(60) != 0
+    assert node.launch().wait_for_exit() != 0
     return node.tail()
 
 
 def write_off(door):
     """Returns the aggregates of the open items."""
-    items = wait_until(lambda: answered(lambda: door.get("/actuator/losses")).json()["open"], 30, "open items")
+    items = await_open_items(door).values()
     run_ok("losses", "write-off", "--all", "--reason", "a test", "--url", door.base)
     books_balance(door)
     return {name for item in items for name in item["aggregates"]}
@@ -84,9 +93,9 @@ def test_empty_microservices_restore_themselves(tmp_path, place):
             node.kill9()
             shutil.rmtree(node.data)
         assert place_with_key(system.start().gateway) not in orders
-        await_totals(system.gateway, 4, "orders", "payments", "drinks", "mypages")
+        check_totals(system.gateway, 4, "orders", "payments", "drinks", "mypages")
         books_balance(system.gateway)
-        wait_until(lambda: not list(tmp_path.glob("split/*/*/.restore")), what="the removal of the other shards' data")
+        wait_until(lambda: not list(tmp_path.glob("split/*/*/.restore")), "the removal of the other shards' data")
         verify(system.gateway, tmp_path / "copy")
 
 
@@ -94,12 +103,12 @@ def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, p
     with Microservices(tmp_path / "split", settings={"backup.url": place}).start() as system:
         door, drink = system.gateway, system.nodes["drink"]
         place_with_key(door)
-        await_totals(door, 1, "drinks")
+        check_totals(door, 1, "drinks")
         await_backups(system)
         with backup_held_back(next(place.glob("*/shard-2"))):
             for _ in range(2):
                 place_with_key(door)
-            await_totals(door, 3, "drinks")
+            check_totals(door, 3, "drinks")
             books_balance(door)
             lose(drink)
         place_with_key(door)
@@ -109,33 +118,33 @@ def test_a_lost_microservice_gets_again_what_the_others_have_sent_it(tmp_path, p
         assert "keeps: what the backup has" in recover(drink, "--set", f"backup.url={place}", "--shard", "drink")
         drink.start()
         system.wait_until_whole()
-        await_totals(door, 4, "orders", "drinks", "mypages")
+        await_repair(door, 4, "orders", "drinks", "mypages")
         books_balance(door)
         verify(door, tmp_path / "copy")
         await_backups(system)
     whole = make_node({"backup.url": place})
-    await_totals(whole, 4, "orders", "drinks", "mypages")
+    check_totals(whole, 4, "orders", "drinks", "mypages")
 
 
 def test_what_a_lost_microservice_had_caused_is_listed_and_leaves_the_views(tmp_path, place):
     with Microservices(tmp_path / "split", settings={"backup.url": place, "books.pendingSeconds": 1}).start() as system:
         door, order = system.gateway, system.nodes["order"]
         place_with_key(door)
-        await_totals(door, 1, "drinks", "mypages")
+        check_totals(door, 1, "drinks", "mypages")
         await_backups(system)
         with backup_held_back(next(place.glob("*/shard-3"))):
             lost = place_with_key(door)
-            await_totals(door, 2, "drinks", "mypages")
+            check_totals(door, 2, "drinks", "mypages")
             books_balance(door)
             lose(order)
         await_backups(system)
         recover(order, "--from", place, "--shard", "order")
         order.start()
         system.wait_until_whole()
-        await_totals(door, 1, "orders", "mypages")
+        await_repair(door, 1, "orders", "mypages")
         assert f"payment/{lost}" in write_off(door)
         assert place_again(door) > lost
-        await_totals(door, 3, "payments", "drinks")
+        check_totals(door, 3, "payments", "drinks")
 
 
 def test_a_reverted_microservice_does_not_serve_until_it_is_recovered(tmp_path):
@@ -146,7 +155,7 @@ def test_a_reverted_microservice_does_not_serve_until_it_is_recovered(tmp_path):
         shutil.copytree(order.data, tmp_path / "snapshot")
         order.start()
         lost = place_again(door)
-        await_totals(door, 2, "payments", "drinks")
+        check_totals(door, 2, "payments", "drinks")
         lose(order)
         shutil.move(tmp_path / "snapshot", order.data)
         assert re.search("has gone back in time.*crema recover", last_words(order))
@@ -164,7 +173,7 @@ def test_a_microservice_with_a_damaged_log_keeps_more_than_an_older_single_backu
         place_with_key(door)
         back_up(door, tmp_path / "single")
         kept, _, last = (place_with_key(door, phone) for phone in ("01011111111", "01022222222", "01033333333"))
-        await_totals(door, 4, "payments", "drinks")
+        check_totals(door, 4, "payments", "drinks")
         payment.kill9()
         segment = payment.data / "log" / "0000000000000001.log"
         segment.write_bytes(segment.read_bytes().replace(b"01022222222", b"01022222223", 1))
@@ -182,14 +191,14 @@ def test_a_microservice_with_a_damaged_log_keeps_more_than_an_older_single_backu
         payment.start()
         place_again(door)
         assert f"order/{kept}" in write_off(door)
-        await_totals(door, 2, "payments")
+        check_totals(door, 2, "payments")
 
 
 def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
     with Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 3}).start() as system:
         door, survivor = system.gateway, system.nodes["payment"]
         place_with_key(door)
-        await_totals(survivor, 1, "payments")
+        check_totals(survivor, 1, "payments")
         survivor.kill9()
         assert "The node payment-2 votes in the microservice 'payment'" in run("recover", "--data", survivor.data, "--yes").stderr
         for name in ("payment-2", "payment-3"):
@@ -197,7 +206,7 @@ def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
         recover(survivor)
         survivor.start()
         place_again(door)
-        await_totals(door, 2, "orders", "payments")
+        check_totals(door, 2, "orders", "payments")
         books_balance(door)
 
 
@@ -205,10 +214,10 @@ def test_an_emptied_microservice_rebuilds_its_views_but_begins_without_its_aggre
     with Microservices(tmp_path / "split").start() as system:
         door, views, payment = system.gateway, system.nodes["customercenter"], system.nodes["payment"]
         lost = place_with_key(door)
-        await_totals(door, 1, "mypages")
+        check_totals(door, 1, "mypages")
         lose(views)
         views.start()
-        await_totals(door, 1, "mypages")
+        await_repair(door, 1, "mypages")
         system.wait_until_whole()
 
         lose(payment)
@@ -216,7 +225,7 @@ def test_an_emptied_microservice_rebuilds_its_views_but_begins_without_its_aggre
         assert "loses: everything" in run("recover", "--data", payment.data, "--shard", "payment", "--yes", check=True).stdout
         payment.start()
         place_again(door)
-        await_totals(door, 1, "payments")
+        check_totals(door, 1, "payments")
         assert f"order/{lost}" in write_off(door)
 
 
@@ -229,7 +238,7 @@ def test_a_lost_shard_returns_while_the_others_sell(tmp_path, place):
         lose(n3)
         n3.launch()  # as a supervisor would
         place_with_key(n1, phones[0])
-        wait_until(lambda: cluster.status(n3), 30, "the empty node")
+        await_status(n3)
         n3.stop()
         await_backups(cluster)
         recover(n3, "--from", place, "--shard", 2)
@@ -237,7 +246,7 @@ def test_a_lost_shard_returns_while_the_others_sell(tmp_path, place):
         n3.start()
         cluster.wait_for_members(cluster.nodes)
         place_again(n1, phones[2])
-        await_totals(n1, 14, "orders", "drinks", "mypages")
+        check_totals(n1, 14, "orders", "drinks", "mypages")
         books_balance(n1)
 
 
@@ -248,4 +257,4 @@ def test_a_restored_node_begins_its_cluster_under_the_usual_flags(tmp_path, plac
     cluster = Cluster(tmp_path / "cluster", settings={"cluster.shards": 3})
     assert run("restore", place, "--shards", 3, "--data", cluster.nodes["n2"].data).returncode == 0
     with cluster:
-        await_totals(cluster.start().nodes["n1"], 1, "orders")
+        check_totals(cluster.start().nodes["n1"], 1, "orders")

@@ -1,18 +1,19 @@
 """Data in several shards: clients see one system, regardless of the previous number of shards."""
 
 import contextlib
+import functools
 import itertools
 import json
 import shutil
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import requests
 
-from cluster import NAMES, Cluster, an_order_in_each_shard, answered, back_up, leader_of_three_shards, place_with_key
-from crema import all_events, all_rows, books_balance, drink_of, id_of, nothing_under_way, order_body, place, run, run_ok, set_status, total, wait_until
+from clients import Clients
+from cluster import NAMES, Cluster, an_order_in_each_shard, answered, await_status, back_up, leader_of_three_shards, place_with_key
+from crema import all_events, all_rows, barrier, books_balance, drink_of, id_of, order_body, place, run, run_ok, set_status, total, wait_until
 from erasure import files_with, forget
 
 PHONES = [f"010{n:08}" for n in range(6)]
@@ -38,7 +39,7 @@ def cluster_with(tmp_path):
         join = first.settings.pop("cluster.join")
         for node in cluster.nodes.values():
             node.launch()
-        cluster.wait_for_members(cluster.nodes, 60)
+        cluster.wait_for_members(cluster.nodes)
         first.settings["cluster.join"] = join
         return cluster
     yield begin
@@ -90,33 +91,19 @@ def test_what_one_node_had_goes_on_in_three_shards_and_back(make_node, cluster_w
 def test_a_backup_of_busy_shards_is_consistent(tmp_path):
     """With two replicas of each shard, the node reads one shard from another node."""
     cluster = Cluster(tmp_path / "busy", settings={**SHARDS, "cluster.replicas": 2})
-    orders, backups, over, numbers = [], {}, threading.Event(), itertools.count()
+    backups, numbers = {}, itertools.count()
 
-    def keep_ordering(node):
-        while not over.is_set():
-            n = next(numbers)
-            answer = node.post("/orders", json=order_body(f"010{n:08}"))
-            if answer.status_code == 201:
-                orders.append(id_of(answer.headers["Location"]))
+    def order_at(node):
+        answer = node.post("/orders", json=order_body(f"010{next(numbers):08}"))
+        return id_of(answer.headers["Location"]) if answer.status_code == 201 else None
 
-    def take_backup():
-        backup, before = tmp_path / f"backup-{next(numbers)}", set(orders)
-        back_up(cluster.nodes["n1"], backup)
-        backups[backup] = before
-        return backup
+    with cluster, Clients(*(functools.partial(order_at, node) for node in 2 * list(cluster.start().nodes.values()))) as customers:
+        customers.await_more(30)
+        for backup in (tmp_path / "first", tmp_path / "second"):
+            backups[backup] = set(customers.results)
+            back_up(cluster.nodes["n1"], backup)
 
-    with cluster:
-        with ThreadPoolExecutor(6) as pool:
-            customers = [pool.submit(keep_ordering, node) for node in 2 * list(cluster.start().nodes.values())]
-            try:
-                wait_until(lambda: len(orders) > 30, 60, "orders")
-                whole, later = take_backup(), take_backup()
-            finally:
-                over.set()
-            for customer in customers:
-                customer.result()
-
-    for backup in (whole, later):
+    for backup in backups:
         assert run("verify", "--data", backup).returncode == 0
         restored = Cluster(tmp_path / f"from-{backup.name}", settings=SHARDS, names=["n1"])
         node = restored.nodes["n1"]
@@ -127,10 +114,10 @@ def test_a_backup_of_busy_shards_is_consistent(tmp_path):
         del node.settings["cluster.join"]
         with restored:
             restored.start()
-            wait_until(node.is_ready_or_dead, 30, "readiness")
+            node.await_ready()
             books_balance(node)
             assert backups[backup] <= {number for number, _ in all_rows(node, "orders")}
-            wait_until(lambda: sum(months(node).values()) == 1000 * total(node, "orders"), 30, "a sale for each order")
+            assert sum(months(node).values()) == 1000 * total(node, "orders")
             node.stop()
         run_ok("verify", "--data", node.data)
 
@@ -166,11 +153,12 @@ def test_who_lives_elsewhere_is_told(tmp_path, names, replicas):
             stay = {"roomId": n, "price": 1000, "startDate": 20210505, "endDate": 20210508, "guestId": 3, "hostId": 4}
             answer = nodes[n % 3].post("/books", json=stay, headers={"Idempotency-Key": f"stay-{n}"})
             assert answer.status_code == 201, answer.text
-        wait_until(lambda: total(nodes[0], "notifications") == 4 * 12, 30, "all were told")
+        barrier(nodes[0])
+        assert total(nodes[0], "notifications") == 4 * 12
         nodes[1].kill9()
         assert nodes[0].delete(f"/books/{id_of(answer.headers['Location'])}").status_code in (200, 204)
-        nothing_under_way(nodes[0])  # also waits until each shard has a leader
-        wait_until(lambda: total(nodes[2], "notifications") == 4 * 12 + 2, 30, "two were told of the end")
+        barrier(nodes[0])  # also waits until each shard has a leader
+        assert total(nodes[2], "notifications") == 4 * 12 + 2
         trace = nodes[0].get(f"/books/{id_of(answer.headers['Location'])}/trace").json()
         told = [step for tree in trace["steps"] for step in tree["steps"] if step["aggregate"].startswith("alarm/")]
         assert told and all(step["state"] == "recorded" and set(step["events"]) <= {"Notified"} for step in told), trace
@@ -182,8 +170,8 @@ def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
         return [row["phoneNumber"] for row in rows]
 
     def check(node):
+        barrier(node)
         for path in ("/orders?", "/drinks/search/findByStatus?status=PaymentApproved&", "/mypages?", "/salePages?"):
-            wait_until(lambda: len(phones(node, path)) == len(came), what=path)
             assert phones(node, path) == came
             assert phones(node, path + "sort=created,desc&size=4&page=1") == came[::-1][4:8]
 
@@ -191,8 +179,7 @@ def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
     with leader_of_three_shards(tmp_path / "three", {}) as node:
         for phone in came:
             drink_of(node, place(node, phone))
-            now = time.time()
-            wait_until(lambda: time.time() > now + 0.001, what="the next millisecond")
+            time.sleep(0.002)  # creation times are in milliseconds, and must differ
         check(node)
         back_up(node, tmp_path / "backup")
     for shards in (2, 1):
@@ -201,7 +188,6 @@ def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
         del restored.nodes["n1"].settings["cluster.join"]
         with restored:
             node = restored.start().nodes["n1"]
-            answered(lambda: node.get("/orders"))
             check(node)
 
 
@@ -213,6 +199,14 @@ def operate(node, *words, fails=False):
 
 def listed(node, group):
     return json.loads(operate(node, group, "list", "--json"))
+
+
+def await_fault(node, kind, fired=0):
+    """Waits until the node lists a fault of this kind that has fired so often, and returns it."""
+    def found():
+        faults = answered(lambda: node.get("/actuator/faults", headers=node.as_manager)).json()
+        return next((fault for fault in faults if fault["kind"] == kind and fault["fired"] >= fired), None)
+    return wait_until(found, f"the fault '{kind}'")
 
 
 def test_a_fault_of_the_journal_strikes_the_shard_that_it_is_for(tmp_path):
@@ -248,10 +242,11 @@ def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
     with leader_of_three_shards(tmp_path, FAULTS) as node:
         operate(node, "fault", "add", "drink", "--kind", "throw")
         orders = an_order_in_each_shard(node)
-        wait_until(lambda: len(listed(node, "deadletters")) == total(node, "orders"), 30, "the dead letters")
+        barrier(node)
         operate(node, "fault", "clear")
 
         letters = listed(node, "deadletters")
+        assert len(letters) == total(node, "orders")
         assert f"{len(letters)} would be dropped" in operate(node, "deadletters", "drop", "--context", "drink", "--dry-run")
         operate(node, "deadletters", "replay", *[letter["id"] for letter in letters if letter["shard"] == 1])
         dropped = operate(node, "deadletters", "drop", "--error", "injected fault")
@@ -288,32 +283,30 @@ def test_a_fault_of_a_node_strikes_the_node_that_is_asked(tmp_path):
         n1, n2, n3 = cluster.start().nodes.values()
         operate(n3, "fault", "add", "node", "--kind", "zombie")
         assert [node.get("/isHealthy").status_code for node in (n1, n2, n3)] == [200, 200, 500]
-        (zombie,) = wait_until(lambda: answered(lambda: n1.get("/actuator/faults", headers=n1.as_manager)).json())
+        zombie = await_fault(n1, "zombie")
         operate(n1, "fault", "clear", zombie["id"])
         wait_until(lambda: n3.get("/isHealthy").ok)
         operate(n3, "fault", "add", "n2->n3", "--kind", "drop", "--rate", 0.01, "--for", "60s")
-        wait_until(lambda: 0.01 in [f.get("rate") for f in answered(lambda: n2.get("/actuator/faults", headers=n2.as_manager)).json()])
+        assert await_fault(n2, "drop")["rate"] == 0.01
         operate(n3, "fault", "add", "node", "--kind", "kill", fails=True)
-        assert n3.process.wait(20) == -9 and n1.process.poll() is None
-        wait_until(lambda: (status := cluster.status(n1)) and status["nodes"][2]["connection"] == "DOWN", 20, "n1 misses n3")
+        assert n3.wait_for_exit() == -9 and n1.process.poll() is None
+        await_status(n1, lambda status: status["nodes"][2]["connection"] == "DOWN", "n1 misses n3")
         # While a leader changes, the command fails for that reason instead.
-        wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), 30, "the verdict")
+        wait_until(lambda: "1 of 3 voters would remain" in operate(n1, "cluster", "drain", "n2", fails=True), "the verdict")
 
 
 def test_a_standalone_node_with_shards_loses_no_order_when_it_is_killed(make_node):
     node, orders, customers = make_node(SHARDS), [], itertools.count()
 
-    def keep_ordering():
+    def order():
         with contextlib.suppress(requests.RequestException):
-            while True:
-                orders.append(place(node, f"010{next(customers):08}"))
+            return place(node, f"010{next(customers):08}")
 
-    for kill in range(1, 4):
-        with ThreadPoolExecutor(8) as pool:
-            running = [pool.submit(keep_ordering) for _ in range(8)]
-            wait_until(lambda: len(orders) > 200 * kill, 60, "orders")
+    for _ in range(3):
+        with Clients(*[order] * 8) as clients:
+            clients.await_more(200)
             node.kill9()
-            [customer.result() for customer in running]
+        orders += clients.results
         node.start()
     assert len(set(orders)) == len(orders) and {number % 3 for number in orders} == {0, 1, 2}
     assert set(orders) <= {number for number, _ in all_rows(node, "orders")}
@@ -382,10 +375,10 @@ def test_an_erasure_in_one_shard_leaves_nothing_in_the_shared_log(make_node):
 def test_a_shard_whose_commit_hangs_does_not_hold_up_the_others(make_node, tmp_path, in_cluster):
     with leader_of_three_shards(tmp_path, FAULTS) if in_cluster else contextlib.nullcontext(make_node({**SHARDS, **FAULTS})) as node:
         phones = {shard: node.get(f"/orders/{number}").json()["phoneNumber"] for shard, number in an_order_in_each_shard(node).items()}
-        operate(node, "fault", "add", "journal", "--kind", "slow", "--delay", "30000", "--shard", 1)
+        operate(node, "fault", "add", "journal", "--kind", "slow", "--delay", "60000", "--shard", 1)
         with ThreadPoolExecutor(1) as pool:
             held = pool.submit(place, node, phones[1])
-            wait_until(lambda: listed(node, "fault")[0]["fired"], what="the slow commit")
+            await_fault(node, "slow", fired=1)
             for shard in 10 * (0, 2):
                 assert place(node, phones[shard]) % 3 == shard
             assert not held.done()

@@ -14,7 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from cluster import answered, shards_led  # noqa: E402
 from crema import REPOSITORY, free_port, order_body, run, run_ok, total, wait_until  # noqa: E402
 from pods import Pod, Release  # noqa: E402
-from siege import Siege  # noqa: E402
+from siege import await_orders, under_siege  # noqa: E402
 
 MODULE = REPOSITORY / "tests" / "kubernetes"
 COMPILE_S = 900  # for compiling Helm and the Kubernetes API, once per machine
@@ -119,7 +119,7 @@ def test_one_node_becomes_three(tmp_path):
         three = upgrade("three", "nodes: 3, shards: 1, cluster: {secret: crema-peers}")
         running += [three.pod(number).launch() for number in (1, 2)]
         for pod in running:
-            wait_until(pod.is_ready_or_dead, 30, "readiness")
+            pod.await_ready()
         replace(three.pod(0))
         assert [total(pod, "orders") for pod in running] == [1, 1, 1]
     finally:
@@ -143,11 +143,11 @@ def test_microservices_serve_one_system(tmp_path, grouped):
         for name in release.pod_names():
             running[name] = Pod(release, name).launch()
         for pod in running.values():
-            wait_until(pod.is_ready_or_dead, 60, "readiness")
+            pod.await_ready()
         gateway = running["crema-gateway-0"]
         assert {one["name"]: sorted(one["nodes"]) for one in gateway.get("/actuator/cluster").json()["microservices"]} == expected
         assert answered(lambda: gateway.post("/orders", json=order_body())).status_code == 201
-        wait_until(lambda: total(gateway, "drinks") == 1, 30, "the drink")
+        wait_until(lambda: total(gateway, "drinks") == 1, "the drink")
     finally:
         for pod in running.values():
             pod.kill9()
@@ -165,7 +165,7 @@ def pods(tmp_path_factory):
         for pod in all_of_them[:3]:
             pod.launch()
         for pod in all_of_them[:3]:
-            wait_until(pod.is_ready_or_dead, 30, "readiness")
+            pod.await_ready()
         yield all_of_them
     finally:
         for pod in all_of_them:
@@ -179,17 +179,15 @@ def test_a_rolling_update_fails_no_request(pods, tmp_path):
     (tmp_path / "service.cfg").write_text(SERVICE.format(port=port, servers=servers))
     service = subprocess.Popen(["haproxy", "-f", tmp_path / "service.cfg"], stderr=subprocess.DEVNULL)
     try:
-        wait_until(lambda: run("health", "--url", f"http://127.0.0.1:{port}").returncode == 0, 20, "the service")
-        siege = Siege(tmp_path, f"http://127.0.0.1:{port}/orders", order_body(), concurrent=10, seconds=45, connection="close").start()
-        for pod in reversed(pods[:3]):
-            pod.restart()
-        assert siege.running(), "the load was over before the update"
-        figures = siege.result()
+        wait_until(lambda: run("health", "--url", f"http://127.0.0.1:{port}").returncode == 0, "the service")
+        with under_siege(tmp_path, f"http://127.0.0.1:{port}/orders", order_body(), concurrent=10, repetitions=200, connection="close") as load:
+            await_orders(pods[0])
+            for pod in reversed(pods[:3]):
+                pod.restart()
     finally:
         service.terminate()
         service.wait()
-    assert figures["failed_transactions"] == 0 and figures["availability"] == 100.0
-    assert total(pods[0], "orders") >= figures["successful_transactions"] > 0
+    assert total(pods[0], "orders") >= sum(load.results) > 0
 
 
 def test_an_added_node_leads_a_shard_and_is_removed_after_it_was_scaled_away(pods):
@@ -198,9 +196,11 @@ def test_an_added_node_leads_a_shard_and_is_removed_after_it_was_scaled_away(pod
     def members():
         return {node["node"] for shard in first.get("/actuator/cluster").json()["shards"] for node in shard["nodes"]}
 
-    last.start()
-    wait_until(lambda: members() == {*NODES, "crema-3"}, 30, "a fourth node takes part")
-    wait_until(lambda: all(shards_led(pod) for pod in pods), 60, "each node leads a shard", pause_s=0.2)
+    def add_last():
+        last.start()
+        wait_until(lambda: members() == {*NODES, "crema-3"} and all(map(shards_led, pods)), "each of four nodes leads a shard", pause_s=0.2)
+
+    add_last()
 
     def carries_load():
         """Whether the node commits orders sent to another node, and the autoscaler's metric shows load."""
@@ -210,11 +210,10 @@ def test_an_added_node_leads_a_shard_and_is_removed_after_it_was_scaled_away(pod
         series = ('crema_bulkhead_calls_total{context="payment",result="answered"', "crema_cluster_load")
         return all(any(float(line.split()[-1]) > 0 for line in metrics.splitlines() if line.startswith(name)) for name in series)
 
-    wait_until(carries_load, 30, "the added node carries load")
+    wait_until(carries_load, "the added node carries load")
     last.stop()
-    wait_until(lambda: members() == set(NODES), 30, "the cluster forgets it")
-    last.start()  # scale out again, on the previous volume
-    wait_until(lambda: shards_led(last), 60, "it leads again", pause_s=0.2)
+    wait_until(lambda: members() == set(NODES), "the cluster forgets it")
+    add_last()  # on the previous volume
 
 
 def test_no_command_of_ours_changes_a_field_that_helm_owns():

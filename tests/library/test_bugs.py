@@ -14,7 +14,7 @@ import requests
 import fixtures  # noqa: F401 (its settings make a node start faster)
 import installation
 from cluster import Cluster, transfer_leadership
-from crema import Node, id_of, wait_until
+from crema import DEADLINE_S, Node, id_of, wait_until
 from people import People
 
 pytestmark = pytest.mark.builds
@@ -60,7 +60,7 @@ class Shop:
     def running(self):
         return [node for node in self.nodes if node.process is not None]
 
-    def wait(self, condition, what, deadline_s=60):
+    def wait(self, condition, what):
         def holds():
             for node in self.running():
                 if node.process.poll() is not None:
@@ -68,7 +68,7 @@ class Shop:
                     node.launch()
             with contextlib.suppress(requests.ConnectionError):
                 return condition()
-        return wait_until(holds, deadline_s, what)
+        return wait_until(holds, what)
 
     def read(self, path):
         """None unless the response is 200."""
@@ -181,6 +181,7 @@ def test_a_synchronous_rule_that_loops_fails_only_its_request(shop):
     assert shop.deaths == []
 
 
+@pytest.mark.timed
 def test_rules_that_block_fail_no_other_order(shop):
     """They would keep both workers busy for longer than an order may take."""
     shop.start({})
@@ -253,7 +254,7 @@ def test_a_fatal_request_that_a_follower_sends_again_kills_at_most_two_nodes(sho
     shop.start({"runtime.requestTimeoutMs": 20_000})
     _, (follower, _) = shop.cluster.leader_and_followers()
     with concurrent.futures.ThreadPoolExecutor(1) as customer:
-        sent = customer.submit(requests.post, follower.base + "/orders", json={"place": place, "bug": "write_to_null"}, timeout=60)
+        sent = customer.submit(requests.post, follower.base + "/orders", json={"place": place, "bug": "write_to_null"}, timeout=DEADLINE_S)
         shop.wait(lambda: shop.deaths and sent.done(), "a death, and the end of the request")
     shop.wait_until_it_serves()
     assert len(shop.deaths) <= 2
@@ -387,7 +388,7 @@ def test_a_stuck_step_does_not_prevent_a_graceful_stop_and_its_message_is_kept(s
     shop.wait_for_step(f"receipt/{number}")
     leader.session.close()
     leader.terminate()
-    assert leader.wait_for_exit(15) == 0
+    assert leader.wait_for_exit() == 0
     hold.unlink()
     leader.start()
     shop.wait_for_receipt(number)

@@ -6,7 +6,7 @@ import re
 import pytest
 import requests
 
-from crema import BINARY, REPOSITORY
+from crema import BINARY, DEADLINE_S, REPOSITORY
 from installation import run
 from terminal import Terminal
 
@@ -43,7 +43,7 @@ def serving(installed, tmp_path_factory):
         run("ninja", "-C", "build", "-j1", "tickets", cwd=repository, env=installed[1])
         with contextlib.closing(Terminal(repository)) as terminal:
             terminal.type("build/tickets serve", '…"level":"info"…')
-            assert requests.post(f"http://{terminal.address}/orders", json={"customer": "Ann"}, timeout=20).status_code == 201
+            assert requests.post(f"http://{terminal.address}/orders", json={"customer": "Ann"}, timeout=DEADLINE_S).status_code == 201
             yield terminal
 
     return serve

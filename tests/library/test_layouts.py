@@ -6,8 +6,8 @@ import shutil
 import pytest
 
 import crema
-from cafe import WAIT, create
-from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, books_balance, embedded, set_clock, wait_until_equal
+from cafe import create
+from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, barrier, books_balance, embedded, set_clock
 from fixtures import make_node, sandbox  # noqa: F401
 from installation import run
 from layouts import LAYOUTS
@@ -61,10 +61,13 @@ def test_paid_tickets_keep_their_seats_and_unpaid_ones_expire(make_node, sandbox
 
     paid, unpaid = create(node, "/orders", order("Ann", "A1", "A2")), create(node, "/orders", order("Ben", "A3"))
     assert node.post("/orders", json=order("Cy", "A4", "A3")).status_code == 409
-    sandbox.pay(crema.wait_until(lambda: node.get(f"/checkouts/{paid}", headers=WAIT).json().get("pageUrl"), 30, "the payment page"))
-    wait_until_equal(statuses, lambda: ["Paid", "Placed"], "the payment")
+    barrier(node)
+    sandbox.pay(node.get(f"/checkouts/{paid}").json()["pageUrl"])
+    sandbox.barrier(node)
+    assert statuses() == ["Paid", "Placed"]
     set_clock(node, datetime.datetime.now(datetime.UTC) + datetime.timedelta(minutes=11))
-    wait_until_equal(statuses, lambda: ["Paid", "Expired"], "the expiry")
+    barrier(node)  # the sandbox may never be idle now: a node whose clock is ahead refuses its webhooks
+    assert statuses() == ["Paid", "Expired"]
     assert books_balance(node)["seats"]["right"]["sum"] == 2
     assert node.post("/orders", json=order("Cy", "A1")).status_code == 409
     create(node, "/orders", order("Cy", "A4", "A3"))

@@ -9,7 +9,7 @@ import requests
 
 import extract
 import installation
-from crema import BINARY, REPOSITORY
+from crema import BINARY, DEADLINE_S, REPOSITORY
 from installation import run
 from terminal import Terminal
 
@@ -73,7 +73,7 @@ def test_a_subproject_builds_passes_its_tests_and_serves(repository, way, genera
     terminal = Terminal(repository)
     try:
         terminal.type("build/tickets serve", "")
-        assert requests.post(f"http://{terminal.address}/orders", json={"customer": "Ann"}, timeout=20).status_code == 201
-        assert 'data-system="tickets"' in requests.get(f"http://{terminal.address}/ui/", timeout=20).text
+        assert requests.post(f"http://{terminal.address}/orders", json={"customer": "Ann"}, timeout=DEADLINE_S).status_code == 201
+        assert 'data-system="tickets"' in requests.get(f"http://{terminal.address}/ui/", timeout=DEADLINE_S).text
     finally:
         terminal.close()

@@ -9,8 +9,8 @@ import pytest
 import requests
 
 import extract
-from crema import BINARY, REPOSITORY
-from terminal import READS, Terminal, agrees, steps
+from crema import BINARY, DEADLINE_S, REPOSITORY
+from terminal import Terminal, agrees, steps
 
 BLOCKS = extract.blocks((REPOSITORY / "docs" / "tutorial.md").read_text(encoding="utf-8"))
 EXAMPLE = REPOSITORY / "examples" / "tickets"
@@ -52,7 +52,7 @@ def followed(installed, tmp_path_factory):
 
 
 def output_of(*command):
-    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60).stdout
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=DEADLINE_S).stdout
 
 
 @pytest.mark.builds
@@ -92,9 +92,9 @@ def test_the_program_links_only_the_modules_that_it_names(followed):
 @pytest.mark.builds
 def test_the_program_has_the_generic_pages_and_no_others(followed):
     followed.type("build/tickets serve", "")
-    page = requests.get(f"http://{followed.address}/ui/console", timeout=10).text
+    page = requests.get(f"http://{followed.address}/ui/console", timeout=DEADLINE_S).text
     assert 'data-program="tickets" data-system="tickets"' in page
-    script = requests.get(f"http://{followed.address}" + re.search(r'src="(/ui/[^"]+\.js)"', page)[1], timeout=10)
+    script = requests.get(f"http://{followed.address}" + re.search(r'src="(/ui/[^"]+\.js)"', page)[1], timeout=DEADLINE_S)
     assert script.status_code == 200 and '"barista"' not in script.text
     followed.type("kill $(cat data/lock)", "")
 
@@ -110,13 +110,6 @@ def test_the_program_has_the_generic_pages_and_no_others(followed):
 ])
 def test_agreement(shown, said, is_so):
     assert agrees(shown, said) == is_so
-
-
-def test_only_reading_commands_are_repeated():
-    for command in ("curl 127.0.0.1:8080/loans", "grep x y", "crema events --id 2", "build/tickets verify --data data"):
-        assert READS.match(command), command
-    for command in ("curl -X PATCH x", "curl --json '{}' x", "kill 1", "crema context stop copy", "crema serve"):
-        assert not READS.match(command), command
 
 
 def test_a_diff_changes_whole_lines_that_are_there_once():

@@ -2,7 +2,6 @@
 
 import csv
 import io
-import subprocess
 from datetime import date
 from decimal import Decimal
 
@@ -11,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import expect_transient
-from crema import BINARY, nothing_under_way, wait_until
+from crema import BINARY, barrier, run_ok
 from erasure import files_with
 from sql import exported
 
@@ -47,8 +46,7 @@ def found(node, search, collection="baskets"):
 
 
 def command(*words):
-    done = subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, timeout=60)
-    assert done.returncode == 0, done.stdout + done.stderr
+    run_ok(*words, binary=PROGRAM)
 
 
 def test_what_was_sent_is_answered_as_the_schemas_say_also_after_a_crash(start):
@@ -81,7 +79,7 @@ def test_a_finder_follows_a_list_and_finds_a_row_once(start):
     assert [found(node, f"findByCityAndCurrency?city=Busan&currency={code}") for code in ("EUR", "KRW")] == [[1], []]
     assert node.patch("/baskets/1", json={"seats": [9, 7]}).ok
     assert [found(node, f"findBySeat?seats={seat}") for seat in (7, 8, 9)] == [[1], [2], [1]]
-    nothing_under_way(node)
+    barrier(node)
     node.stop()
     command("verify", "--data", node.data)
 
@@ -122,7 +120,8 @@ def test_csv_sorting_and_sums(start):
         answer = node.get(f"/baskets?sort={field}")
         assert answer.status_code == 400 and "has no order" in answer.json()["detail"]
     assert node.get("/baskets?lines=1").status_code == 400
-    wait_until(lambda: len(found(node, "findByTill?till=1", "takings")) == 3, what="the view")
+    barrier(node)
+    assert len(found(node, "findByTill?till=1", "takings")) == 3
     assert [(row["count"], row["total"]) for row in node.get("/takings/search/sumByTill?till=1").json()] == [
         (2, {"amount": 3750, "currency": "EUR"}), (1, {"amount": 1250, "currency": "KRW"})]
 
@@ -158,7 +157,7 @@ def test_a_person_in_a_list_is_forgotten(start):
     node = start()
     create(node, **FULL)
     create(node, delivery={"city": "Seoul"})
-    nothing_under_way(node)
+    barrier(node)
     command("forget", f"phone={PHONE}", "--url", node.base)
     hers, other = node.get("/baskets/1").json(), node.get("/baskets/2").json()
     assert hers["contacts"][0]["phone"] == "" and hers["contacts"][0]["card"] is None
@@ -169,25 +168,21 @@ def test_a_person_in_a_list_is_forgotten(start):
 
 
 def test_postgresql_has_jsonb_that_the_node_reads_back(start, database):
-    def copied(count):
-        def rows():
-            told = node.get("/actuator/health").json()["components"]["viewCopy"]
-            there = told["connected"] and told["behind"] == 0 and database.ask("SELECT * FROM baskets.packing_lists ORDER BY id")
-            return there if there and len(there) == count else None
-        return wait_until(rows, 30, "the copy")
+    def copied():
+        barrier(node)
+        return database.ask("SELECT * FROM baskets.packing_lists ORDER BY id")
 
     node = start({"postgresql.url": database.url})
     create(node, **FULL)
-    first = copied(1)[0]
+    [first] = copied()
     assert first["lines"] == [{**item, "position": at + 1} for at, item in enumerate(FULL["lines"])]
     node.restart()  # clears the cached rows
     assert node.patch("/baskets/1", json={"seats": [3]}).ok
     for name in (FULL["lines"][1]["name"], "cake", "cake"):
         create(node, lines=[line(name)])
-    rows = copied(4)
+    rows = copied()
     assert rows[0] == {**first, "seats": [3]}
     assert [row["before"] for row in rows] == [0, 1, 0, 3]
-    wait_until(lambda: node.get("/packingLists/4").ok, what="the view")
     assert [node.get(f"/packingLists/{number}").json()["before"] for number in (1, 2, 3, 4)] == [0, 1, 0, 3]
 
 

@@ -19,13 +19,12 @@ import pytest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 
 import extract  # noqa: E402
-from crema import REPOSITORY, Node, is_privileged, wait_until  # noqa: E402
+from crema import DEADLINE_S, REPOSITORY, Node, is_privileged, wait_until  # noqa: E402
 from terminal import agrees, steps  # noqa: E402
 
 TOOLS = ("mmdebstrap", "systemd-nspawn", "nsenter", "dpkg-deb")
 ORDER = """curl -sf localhost:8080/orders -H 'Content-Type: application/json' -d '{"phoneNumber":"01012345678","productName":"coffee","qty":2,"amt":1000}'"""
-READS = ("curl ", "journalctl ", "systemctl status ")  # repeated until their output matches, up to this deadline:
-READ_DEADLINE_S = 10
+READS = ("curl ", "journalctl ", "systemctl status ")  # repeated until their output matches
 
 
 class Machine:
@@ -39,7 +38,7 @@ class Machine:
         self.container = subprocess.Popen(["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--private-network", "--directory", root, "--boot"],
                                           stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         try:
-            wait_until(self.has_booted, 60, "the machine's start")
+            wait_until(self.has_booted, "the machine's start")
         except AssertionError:
             self.end()
             pytest.skip("systemd starts in no container here.")
@@ -65,7 +64,7 @@ class Machine:
 
     def type(self, command, shown):
         """Runs a documented command, and checks its output (tests/support/terminal.py)."""
-        end = time.monotonic() + (READ_DEADLINE_S if command.startswith(READS) else 0)
+        end = time.monotonic() + (DEADLINE_S if command.startswith(READS) else 0)
         while not agrees(shown, said := self.sh(command)):
             assert time.monotonic() < end, f"$ {command}\n{said}\nThe page shows:\n{shown}"
 
@@ -79,14 +78,14 @@ class Machine:
                     self.type(command, shown)
 
     def order(self):
-        return wait_until(lambda: self.sh(f"{ORDER} || true"), 20, "an order")
+        return wait_until(lambda: self.sh(f"{ORDER} || true"), "an order")
 
     def end(self):
         """Ends the container's init, and with it all its processes. Otherwise they would outlive systemd-nspawn, and write during
         cleanup."""
         if subprocess.run(["pkill", "-KILL", "-P", str(self.container.pid)]).returncode != 0:
             self.container.kill()
-        self.container.wait(60)
+        self.container.wait(DEADLINE_S)
 
 
 def blocks_of(page):
@@ -196,7 +195,7 @@ def test_a_node_that_is_not_alive_is_restarted(machine):
     machine.order()
     before = machine.sh("systemctl show --property MainPID crema")
     machine.sh("CREMA_TOKEN=secret crema fault add node --kind zombie")
-    wait_until(lambda: machine.sh("systemctl show --property MainPID crema") != before, 20, "another process")
+    wait_until(lambda: machine.sh("systemctl show --property MainPID crema") != before, "another process")
     machine.order()
     assert "Watchdog timeout" in machine.sh("journalctl --unit crema")
     machine.sh("rm -r /etc/systemd/system/crema.service.d; systemctl daemon-reload; systemctl restart crema")
@@ -206,7 +205,7 @@ def test_the_service_may_do_what_it_must_and_little_else(machine):
     machine.order()
     assert "monday" in machine.sh("crema backup /var/backups/crema/monday && ls /var/backups/crema")
     machine.sh("systemctl reload crema")
-    wait_until(lambda: "reloaded the credentials of the HTTP API" in machine.sh("journalctl --unit crema"), 10, "the reload")
+    wait_until(lambda: "reloaded the credentials of the HTTP API" in machine.sh("journalctl --unit crema"), "the reload")
     exposure = re.search(r"exposure level for crema.service: ([\d.]+)", machine.sh("systemd-analyze security crema"))
     assert float(exposure[1]) < 1.5
 
@@ -260,7 +259,7 @@ def test_removed_it_leaves_the_data_and_purged_only_backups(machine):
     assert machine.sh("ls /var/lib/crema /etc/crema")
     assert machine.sh("systemctl is-active crema || true") == "inactive"
     machine.sh("apt-get install ./crema_this.deb")
-    assert wait_until(lambda: machine.sh("curl -sf localhost:8080/orders/1 || true"), 20, "the order of before")
+    assert wait_until(lambda: machine.sh("curl -sf localhost:8080/orders/1 || true"), "the order of before")
     machine.sh("apt-get purge crema")
     assert machine.sh("ls -d /var/lib/crema /etc/crema /etc/default/crema 2>/dev/null || true") == ""
     assert "monday" in machine.sh("ls /var/backups/crema")

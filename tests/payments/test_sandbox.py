@@ -12,7 +12,7 @@ import time
 import pytest
 import requests
 
-from crema import wait_until
+from crema import DEADLINE_S, wait_until
 from fixtures import sandbox  # noqa: F401
 from sandbox import PROGRAM, STRIPE_KEY, TOSS_KEY, Sandbox
 
@@ -28,7 +28,7 @@ def expect(sandbox, status, text, route, body=None, key=None):
     method, path = route.split()
     is_stripe = path.startswith("/stripe")
     answer = requests.request(method, sandbox.base + path, data=body if is_stripe or body is None else json.dumps(body),
-                              auth=(STRIPE_KEY if is_stripe else TOSS_KEY, ""), headers={"Idempotency-Key": key}, timeout=20)
+                              auth=(STRIPE_KEY if is_stripe else TOSS_KEY, ""), headers={"Idempotency-Key": key}, timeout=DEADLINE_S)
     assert answer.status_code == status and text in answer.text, answer.text
     return answer
 
@@ -86,7 +86,7 @@ def test_a_repeat_during_the_first_request_gets_409(sandbox):
     sandbox.faults(delayMs=60_000)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         first = pool.submit(create_session, sandbox)
-        wait_until(lambda: sandbox.health()["requests"] == 1, what="the first request")
+        wait_until(lambda: sandbox.health()["requests"] == 1, "the first request")
         expect(sandbox, 409, "idempotency_key_in_use", CREATE, SESSION, "k")
         advance(sandbox, 1)
         assert first.result().ok and len(sandbox.payments()) == 1
@@ -219,7 +219,8 @@ def test_a_kill_keeps_payments_keys_and_what_is_pending(tmp_path, endpoint):
 
 def test_a_state_file_of_another_version_is_refused(tmp_path):
     (tmp_path / "state.json").write_text("{}")
-    done = subprocess.run([PROGRAM, "--listen", "127.0.0.1:0", "--state", tmp_path / "state.json"], capture_output=True, text=True, timeout=20)
+    done = subprocess.run([PROGRAM, "--listen", "127.0.0.1:0", "--state", tmp_path / "state.json"], capture_output=True, text=True,
+                          timeout=DEADLINE_S)
     assert done.returncode == 1 and "another version" in done.stderr
 
 
@@ -227,4 +228,4 @@ def test_a_sandbox_does_not_outlive_its_owner_for_ever(tmp_path):
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as owner, Sandbox(tmp_path, "--owner", owner.pid, "--linger", "200ms") as sandbox:
         assert not sandbox.health()["orphaned"]
         owner.communicate()
-        assert sandbox.process.wait(10) == 0
+        assert sandbox.process.wait(DEADLINE_S) == 0

@@ -6,8 +6,8 @@ import signal
 import subprocess
 
 import sandbox
-from crema import BINARY, CAFE, REPOSITORY, STOP_DEADLINE_S, wait_until
-from terminal import LAUNCH_DEADLINE_S, Terminal, agrees
+from crema import BINARY, CAFE, DEADLINE_S, REPOSITORY, wait_until
+from terminal import Terminal, agrees
 
 
 class Checkout(Terminal):
@@ -43,16 +43,16 @@ class Checkout(Terminal):
         if not joins:
             for node in self.nodes:
                 node.terminate()
-                node.wait(STOP_DEADLINE_S)
+                node.wait(DEADLINE_S)
         with open(self.output, "ab" if joins else "wb") as out:
             self.nodes.append(subprocess.Popen(["bash", "-c", f"exec {command}"], cwd=self.directory, env=self.environment, stdout=out, stderr=out,
                                                start_new_session=True))
         if joins:
             return
-        wait_until(lambda: "another terminal" in self.said() or self.nodes[-1].poll() is not None, LAUNCH_DEADLINE_S, "readiness")
+        wait_until(lambda: "another terminal" in self.said() or self.nodes[-1].poll() is not None, "readiness")
         assert self.nodes[-1].poll() is None, self.said()
         if shown:
-            wait_until(lambda: agrees(shown, self.said()), what=f"'{shown}'")
+            wait_until(lambda: agrees(shown, self.said()), f"'{shown}'")
 
     def close(self):
         for node in self.nodes:  # with the nodes of a cluster, and the sandbox

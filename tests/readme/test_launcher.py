@@ -12,8 +12,7 @@ import termios
 
 import pytest
 
-from crema import BINARY, STOP_DEADLINE_S, consecutive_ports, run, wait_until
-from terminal import LAUNCH_DEADLINE_S
+from crema import BINARY, DEADLINE_S, consecutive_ports, run, wait_until
 
 
 def runs(pid):
@@ -42,10 +41,10 @@ class Launch:
         return process
 
     def says(self, pattern):
-        return wait_until(lambda: re.search(pattern, self.output.read_text(), re.MULTILINE), LAUNCH_DEADLINE_S, pattern)
+        return wait_until(lambda: re.search(pattern, self.output.read_text(), re.MULTILINE), pattern)
 
     def logs(self, text, node="*"):
-        wait_until(lambda: any(text in log.read_text() for log in self.directory.glob(f"**/{node}/logs/crema.log")), what=text)
+        wait_until(lambda: any(text in log.read_text() for log in self.directory.glob(f"**/{node}/logs/crema.log")), text)
 
     def pid(self, node):
         return int(next(self.directory.glob(f"data/*/*/{node}/lock")).read_text())
@@ -74,7 +73,7 @@ def test_a_crash_is_reported_and_restarted_and_a_stop_deploys_the_new_build(laun
     launch.says(r"^n2 +\| .*crashed with SIGSEGV")
     launch.says(rf"^launcher \| n2 \(process {crashed}\) was killed by SIGSEGV\. It restarts in 1 s\.$")
     again = int(launch.says(r"n2 runs again, as process (\d+)")[1])
-    wait_until(lambda: len(re.findall(r"^n2 .* serves cafeteria", launch.output.read_text(), re.MULTILINE)) == 2, LAUNCH_DEADLINE_S, "its start")
+    wait_until(lambda: len(re.findall(r"^n2 .* serves cafeteria", launch.output.read_text(), re.MULTILINE)) == 2, "its start")
 
     launch.deploy(f'echo version 2; exec "{BINARY.resolve()}" "$@"')
     os.kill(launch.pid("n3"), signal.SIGTERM)
@@ -86,7 +85,7 @@ def test_a_crash_is_reported_and_restarted_and_a_stop_deploys_the_new_build(laun
     assert " info " not in launch.output.read_text()
     assert runs(untouched) and runs(again)
     launcher.terminate()
-    assert launcher.wait(STOP_DEADLINE_S) == 0 and not runs(untouched) and not runs(again)
+    assert launcher.wait(DEADLINE_S) == 0 and not runs(untouched) and not runs(again)
 
 
 def test_without_restarts_the_commands_find_another_node_and_all_end_with_the_launcher(launch):
@@ -96,13 +95,13 @@ def test_without_restarts_the_commands_find_another_node_and_all_end_with_the_la
     url = f"http://127.0.0.1:{launch.port}"
     status = run("cluster", "status", "--url", url)
     assert status.returncode == 0 and "n3" in status.stdout and f"the report of http://127.0.0.1:{launch.port + 1}" in status.stderr
-    wait_until(lambda: "--only n1" in run("health", "--url", url).stdout, 30, "the start command in health")
+    wait_until(lambda: "--only n1" in run("health", "--url", url).stdout, "the start command in health")
     assert run("health", "--live", "--url", url).returncode == 1
 
     others = [launch.pid("n2"), launch.pid("n3")]
     os.kill(others[0], signal.SIGSTOP)
     launcher.kill()
-    wait_until(lambda: not any(map(runs, others)), what="the end of the nodes")
+    wait_until(lambda: not any(map(runs, others)), "the end of the nodes")
     assert "No crema answers" in run("cluster", "status", "--url", url).stderr
 
 
@@ -146,5 +145,5 @@ def test_a_closed_terminal_ends_it_unless_under_nohup_and_sighup_still_reloads(l
         launch.logs("reloaded the credentials")  # the hangup was a reload
         assert process.poll() is None
         process.terminate()
-    assert process.wait(STOP_DEADLINE_S) == 0
+    assert process.wait(DEADLINE_S) == 0
     launch.logs("everything is on disk")

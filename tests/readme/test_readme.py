@@ -1,27 +1,32 @@
-"""Runs the transcripts of README.md and docs/sagas.md with the real run.sh. No command is repeated, so a page must show every wait that it needs."""
+"""Runs the transcripts of README.md, docs/sagas.md and docs/testing.md with the real run.sh. No command is repeated, so a page must show every wait that it needs."""
 
 import contextlib
+import re
 
 import pytest
 import requests
 
 import extract
 from checkout import Checkout
-from crema import REPOSITORY
+from crema import DEADLINE_S, REPOSITORY
 from terminal import typed_in
 
-TYPED = typed_in((REPOSITORY / "README.md").read_text(encoding="utf-8"))
+README = (REPOSITORY / "README.md").read_text(encoding="utf-8")
+BREAKER_SECTION = re.search(r"^## Open the circuit breaker$.*?(?=^## )", README, re.MULTILINE | re.DOTALL)[0]  # it shows timeouts
+UNTIMED, BREAKER = typed_in(README.replace(BREAKER_SECTION, "")), typed_in(BREAKER_SECTION)
 SAGAS = (REPOSITORY / "docs/sagas.md").read_text(encoding="utf-8")
+TESTING = typed_in((REPOSITORY / "docs/testing.md").read_text(encoding="utf-8"))
 # With a slow drink, a missing wait fails in every run. The page does not show the marks of that fault.
 SLOW_SAGAS = [("build/release/crema fault add drink --kind slow --delay 300", "Fault 1 is active…"),
               *((f"{command} | grep -v 'injected fault'" if command.startswith("crema trace") else command, shown) for command, shown in typed_in(SAGAS))]
 
 
-@pytest.mark.parametrize("typed", [TYPED, SLOW_SAGAS], ids=["readme", "sagas"])
+@pytest.mark.parametrize("typed", [UNTIMED, pytest.param(BREAKER, marks=pytest.mark.timed), SLOW_SAGAS, TESTING],
+                         ids=["readme", "breaker", "sagas", "testing"])
 def test_what_is_typed_prints_what_is_shown(tmp_path, typed):
-    assert len(typed) > 10
+    assert len(typed) > 3
     with contextlib.closing(Checkout(tmp_path)) as checkout:
-        for command, shown in [("./run.sh", ""), *typed]:
+        for command, shown in [UNTIMED[0], *([] if typed is BREAKER else [("./run.sh", "")]), *typed]:
             checkout.type(command, shown)
 
 
@@ -33,13 +38,13 @@ def test_the_code_of_the_saga_is_that_of_the_cafeteria():
 
 @pytest.mark.parametrize("start", ["./run.sh --cluster 3", "./run.sh --services"], ids=["cluster", "services"])
 def test_the_first_experiment_prints_its_marks_in_the_other_layouts(tmp_path, start):
-    path, (fault, _), order, _, (trace, tree) = TYPED[:5]
+    path, (fault, _), order, _, (trace, tree) = UNTIMED[:5]
     marks = [line.replace("fault 1", "fault …") for line in tree.splitlines() if "! " in line]
     assert len(marks) == 3
     with contextlib.closing(Checkout(tmp_path)) as checkout:
         for command, shown in [(start, ""), path, (fault, "Fault … is active…"), order]:
             checkout.type(command, shown)
-        number = requests.get(checkout.environment["CREMA_URL"] + "/orders", timeout=10).json()["_embedded"]["orders"][0]["_links"]["self"]["href"].rpartition("/")[2]
+        number = requests.get(checkout.environment["CREMA_URL"] + "/orders", timeout=DEADLINE_S).json()["_embedded"]["orders"][0]["_links"]["self"]["href"].rpartition("/")[2]
         trace = trace.replace("order/1", f"order/{number}")  # each shard has numbers of its own
         # A step also names its node and shard. The last line is no warning that failures may be missing.
         for port in (8080, 8081, 8082):

@@ -10,8 +10,7 @@ import pytest
 import requests
 
 from checkout import Checkout
-from crema import wait_until
-from terminal import LAUNCH_DEADLINE_S
+from crema import DEADLINE_S, wait_until
 
 
 @pytest.fixture
@@ -34,23 +33,23 @@ def test_the_printed_microservices_run_and_the_hint_starts_one_again(checkout, c
                re.findall(r"^  ([\w-]+) +(http\S+) +process (\d+) +(\S+)$", checkout.said(), re.MULTILINE)}
     for name, (url, process, directory) in printed.items():
         assert directory.endswith("/services/" + name.replace("-", "_")) and int((checkout.directory / directory / "lock").read_text()) == process
-        assert requests.get(f"{url}/actuator/cluster", timeout=10).json()["node"] == name
+        assert requests.get(f"{url}/actuator/cluster", timeout=DEADLINE_S).json()["node"] == name
     gateway = printed.pop("gateway")[0]
     assert gateway == checkout.environment["CREMA_URL"]
-    assert requests.get(f"{gateway}/actuator/faults", timeout=10).ok
+    assert requests.get(f"{gateway}/actuator/faults", timeout=DEADLINE_S).ok
 
     def states():
-        return {one["name"]: (one["status"], one["nodes"]) for one in requests.get(f"{gateway}/actuator/cluster", timeout=10).json()["microservices"]}
+        return {one["name"]: (one["status"], one["nodes"]) for one in requests.get(f"{gateway}/actuator/cluster", timeout=DEADLINE_S).json()["microservices"]}
 
     all_up = {name: ("UP", [name]) for name in printed}
-    wait_until(lambda: states() == all_up, LAUNCH_DEADLINE_S, "all microservices are up")
+    wait_until(lambda: states() == all_up, "all microservices are up")
     victim = list(printed)[-1]
     os.kill(printed[victim][1], signal.SIGKILL)
-    wait_until(lambda: states()[victim][0] == "DOWN", 30, "the microservice is down")
+    wait_until(lambda: states()[victim][0] == "DOWN", "the microservice is down")
     hint = f"{command} --no-restart --only {victim}"
     assert shlex.split(re.search(r"was killed by SIGKILL\. Start it with: (.*)", checkout.said())[1]) == shlex.split(hint)
     checkout.serve(hint, "")
-    wait_until(lambda: states() == all_up, LAUNCH_DEADLINE_S, "the microservice is back")
+    wait_until(lambda: states() == all_up, "the microservice is back")
 
 
 def test_an_unknown_microservice_is_refused(checkout):
@@ -60,4 +59,4 @@ def test_an_unknown_microservice_is_refused(checkout):
 
 def test_another_system_has_its_own_data_and_settings_file(checkout):
     checkout.serve("./run.sh breakfast --cluster 1", "The data are in data/breakfast/cluster-1, which is new.…\n…")
-    assert "gmfd" in requests.get(checkout.environment["CREMA_URL"] + "/actuator/settings", timeout=10).text
+    assert "gmfd" in requests.get(checkout.environment["CREMA_URL"] + "/actuator/settings", timeout=DEADLINE_S).text

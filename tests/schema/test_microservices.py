@@ -1,17 +1,16 @@
 """One microservice of a real program (bakery.cpp) gets a new version, or is added, while the others keep the old one."""
 
 import contextlib
-import itertools
 import json
 import os
 import shutil
-import threading
 import uuid
 
 import pytest
 
+from clients import Clients
 from cluster import answered, back_up
-from crema import BINARY, id_of, run, wait_until
+from crema import BINARY, backup_health, barrier, id_of, run, wait_until
 from microservices import Microservices
 
 
@@ -40,9 +39,23 @@ def order(node, **fields):
     return id_of(made.headers["Location"])
 
 
+def fields(answer):
+    assert answer.status_code == 200, answer.text
+    return {name: value for name, value in answer.json().items() if name in ("minutes", "topping")}
+
+
 def row(node, path):
-    found = wait_until(lambda: (answer := node.get(path)).status_code == 200 and answer.json(), 30, path)
-    return {name: value for name, value in found.items() if name in ("minutes", "topping")}
+    barrier(node)
+    return fields(node.get(path))
+
+
+def await_row(node, path):
+    """For when a barrier would not end, because a message cannot be delivered."""
+    return fields(wait_until(lambda: node.get(path), path))
+
+
+def await_conditions(node, are_met, what):
+    wait_until(lambda: are_met(node.get("/actuator/conditions").text), what)
 
 
 def version_problems(node):
@@ -68,10 +81,11 @@ def test_a_message_that_its_receiver_cannot_read_waits_and_says_so(make_system):
     deploy(system, "order")
     new, oven = system.nodes["order"], system.nodes["oven"]
     plain, topped, behind = order(new), order(new, topping="poppy"), order(new)
-    assert wait_until(lambda: version_problems(oven), what="the problem") == [
+    await_conditions(oven, lambda text: "UnreadableInput" in text, "the problem")
+    assert version_problems(oven) == [
         "The context 'oven' cannot read what the microservice 'order' sends: 'bake' has a field that this version does not declare. "
         "It waits until this node runs a version that can."]
-    assert row(oven, f"/loaves/{plain}") == {"minutes": 10}
+    assert await_row(oven, f"/loaves/{plain}") == {"minutes": 10}
     assert oven.get(f"/loaves/{topped}").status_code == oven.get(f"/loaves/{behind}").status_code == 404
 
     deploy(system, "oven")
@@ -81,21 +95,9 @@ def test_a_message_that_its_receiver_cannot_read_waits_and_says_so(make_system):
 
 def test_no_request_fails_while_a_microservice_with_replicas_is_deployed(make_system):
     system = make_system(groups=[["payment", "oven"]], scaled={"payment": 3})
-    door, answers, over = system.gateway, [], threading.Event()
-
-    def use():
-        for key in itertools.takewhile(lambda _: not over.is_set(), itertools.count()):
-            answers.append(door.post("/orders", json={}, headers={"Idempotency-Key": str(key)}))
-            answers.append(door.get("/loaves"))
-
-    client = threading.Thread(target=use)
-    client.start()
-    try:
+    door = system.gateway
+    with Clients(lambda: order(door), lambda: door.get("/loaves").raise_for_status()):
         deploy(system, "payment", "payment-2", "payment-3")
-    finally:
-        over.set()
-        client.join()
-    assert [answer.text for answer in answers if not answer.ok] == []
     assert row(door, f"/pages/{order(door)}") == {"minutes": 20}
 
 
@@ -127,27 +129,17 @@ def offline(system, *arguments, environment=ADDS):
 
 def test_a_new_context_is_added_as_a_microservice_while_the_others_run(make_system):
     system = make_system(has_default_shards=True)
-    door, answers, over = system.gateway, [], threading.Event()
+    door = system.gateway
     first = order(door)
-
-    def use():
-        while not over.is_set():
-            answers.extend([door.post("/orders", json={}), door.get("/loaves")])
-
-    client = threading.Thread(target=use)
-    client.start()
-    try:
+    with Clients(lambda: door.post("/orders", json={}), lambda: door.get("/loaves")) as clients:
         delivery = add_delivery(system)
         assert row(delivery, f"/tours/{tour(delivery)}") == {"minutes": 5}
-    finally:
-        over.set()
-        client.join()
-    assert [answer.text for answer in answers if not answer.ok] == []
+    assert [answer.text for answer in clients.results if not answer.ok] == []
     assert row(delivery, f"/sales/{first}") == {"minutes": 0}
     assert row(door, f"/pages/{order(door)}") == {"minutes": 10} and version_problems(door) == []
 
     delivery.kill9()
-    wait_until(lambda: "delivery is down" in door.get("/actuator/conditions").text, 30, "a node that does not declare it names it")
+    await_conditions(door, lambda text: "delivery is down" in text, "a node that does not declare it names it")
     order(door)
 
 
@@ -159,22 +151,22 @@ def test_messages_for_an_added_microservice_wait_while_it_is_down(make_system):
     delivery.kill9()
     deploy_with_delivery(system, "oven")
     number = order(door)
-    assert row(door, f"/pages/{number}") == {"minutes": 10}
+    assert await_row(door, f"/pages/{number}") == {"minutes": 10}
     delivery.start()
-    wait_until(lambda: row(delivery, f"/tours/{number}") == {"minutes": 10}, 30, "the message")
-    wait_until(lambda: "Recovering" not in delivery.get("/actuator/conditions").text, 30, "all its shards have recovered")
+    assert row(delivery, f"/tours/{number}") == {"minutes": 10}
+    await_conditions(delivery, lambda text: "Recovering" not in text, "all its shards have recovered")
 
 
 def test_an_added_microservice_is_unavailable_until_its_node_runs_and_keeps_its_place(make_system):
     system = make_system(has_default_shards=True)
     door = deploy_with_delivery(system, "gateway")
-    wait_until(lambda: "'delivery' is unavailable" in door.post("/tours", json={}).text, 30, "the refusal")
+    wait_until(lambda: "'delivery' is unavailable" in door.post("/tours", json={}).text, "the refusal")
     order(door)
     add_delivery(system)
     number = tour(door)
 
     other = system.define("bikes", "bikes", {"cluster.addedMicroservices": "bikes"}, {"BAKERY_ADDS": "bikes"}).launch()
-    assert other.wait_for_exit(30) == 1
+    assert other.wait_for_exit() == 1
     refusals = ("lists 'bikes' in the place of 'delivery'", "list each added microservice in cluster.addedMicroservices")
     assert any(refusal in other.tail() for refusal in refusals)  # it may first learn of the other claim, or first copy a shard's data
     assert row(door, f"/tours/{number}") == {"minutes": 5}
@@ -193,8 +185,7 @@ def test_an_added_microservice_is_backed_up_recovered_and_restored(make_system, 
     refused = offline(system, "restore", tmp_path / "single", "--data", tmp_path / "old", environment={})
     assert refused.returncode == 1 and "there is no context 'delivery'" in refused.stderr
 
-    wait_until(lambda: all("ageMs" in node.get("/actuator/health").json()["components"]["backup"] for node in system.nodes.values()), 30,
-               "all shards have a base backup")
+    wait_until(lambda: all("ageMs" in backup_health(node) for node in system.nodes.values()), "all shards have a base backup")
     delivery.stop()
     shutil.rmtree(delivery.data)
     recovered = offline(system, "recover", "--data", delivery.data, "--from", tmp_path / "live", "--shard", "delivery", "--yes")

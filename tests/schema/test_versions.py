@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from cluster import Cluster, answered
-from crema import BINARY, Node, all_events, embedded, id_of, wait_until
+from crema import BINARY, DEADLINE_S, Node, all_events, barrier, embedded, id_of, wait_until
 
 PROGRAM = BINARY.parent / "tests" / "versions"
 
@@ -57,7 +57,8 @@ def node(tmp_path):
     yield one
     if one.process is not None:
         one.stop()
-    checked = subprocess.run([PROGRAM, "verify", "--data", one.data], capture_output=True, text=True, timeout=60, env={**os.environ, **one.environment})
+    checked = subprocess.run([PROGRAM, "verify", "--data", one.data], capture_output=True, text=True, timeout=DEADLINE_S,
+                             env={**os.environ, **one.environment})
     assert checked.returncode == 0, checked.stdout + checked.stderr
 
 
@@ -66,8 +67,9 @@ def test_a_view_that_is_added_before_another_has_all_history(node):
         order(node, qty=2500)
     upgrade(node)
     order(node, quantity=2500)
+    barrier(node)
     for view in ("receipts", "sales"):
-        wait_until(lambda: sum(row["quantity"] for row in embedded(answered(lambda: node.get(f"/{view}")), view)) == 27_500, what=view)
+        assert sum(row["quantity"] for row in embedded(node.get(f"/{view}"), view)) == 27_500, view
 
 
 def test_a_new_field_with_the_default_true_can_be_false(node):
@@ -98,13 +100,14 @@ def test_a_context_in_the_middle_gets_nothing_of_the_others(node):
     assert embedded(node.get("/halls"), "halls") == []
     again = node.post("/orders", json={"qty": 3, "wait": 1500}, headers=key)
     assert (again.headers["Location"], again.json()["quantity"]) == (first.headers["Location"], 3)
-    wait_until(lambda: read(node, "/orders/1", "status") == ("Expired",), what="the timer")
+    wait_until(lambda: read(node, "/orders/1", "status") == ("Expired",), "the timer")
     assert order(node) == "/orders/2"
 
 
 def test_a_field_has_another_name_and_a_column_another_type(node):
     path = order(node, qty=3, price=1250, note="by the window")
     upgrade(node)
+    barrier(node)
     assert read(node, path, "quantity", "price") == read(node, "/sales/1", "quantity", "price") == (3, 12.5)
     event = all_events(node)[0]
     assert "12.5" in str(event) and "window" not in str(event)
@@ -146,7 +149,7 @@ def test_two_versions_work_together_and_the_new_one_waits_with_what_is_new(tmp_p
             assert read(nodes[2], paid[-2], "qty", "gift", "status") == (1, False, "Paid")
             assert count(node, "Paid") == count(nodes[2], "Paid") == len(paid)
             for path, body in [("/orders", {"refundable": False}), ("/orders", {"price": 1.5}), ("/halls", {})]:
-                said = wait_until(lambda: [a] if "another version" in (a := node.post(path, json=body)).text or a.ok else None, what=path)[0]
+                said = wait_until(lambda: [a] if "another version" in (a := node.post(path, json=body)).text or a.ok else None, path)[0]
                 assert said.status_code == 503 and "when all nodes are upgraded" in said.text
         upgrade(nodes[2])
         for node in nodes:

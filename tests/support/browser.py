@@ -7,7 +7,7 @@ import urllib.parse
 
 import requests
 
-from crema import ANSWER_DEADLINE_S
+from crema import DEADLINE_S
 
 REDIRECTS_MAX = 20
 
@@ -37,7 +37,7 @@ class Browser:
         """Sends a request as one of the node's pages would."""
         url = urllib.parse.urljoin(self.base + "/", path)
         headers = {"Crema-Page": "1", "Origin": self.base, "Sec-Fetch-Site": "same-origin"} if method not in ("GET", "HEAD") else {}
-        return self.session.request(method, url, headers={**headers, **options.pop("headers", {})}, timeout=ANSWER_DEADLINE_S, allow_redirects=False, **options)
+        return self.session.request(method, url, headers={**headers, **options.pop("headers", {})}, timeout=DEADLINE_S, allow_redirects=False, **options)
 
     def get(self, path, **options):
         return self.request("GET", path, **options)
@@ -67,6 +67,6 @@ class Browser:
             form = re.search(r'<form[^>]*action="([^"]+)"', answer.text)
             assert answer.status_code == 200 and form, f"{answer.status_code} {answer.url}\n{answer.text[:2000]}"
             hidden = dict(re.findall(r'<input type="hidden" name="([^"]+)" value="([^"]*)"', answer.text))
-            answer = self.session.post(urllib.parse.urljoin(answer.url, html.unescape(form[1])), data={**hidden, **fields}, timeout=ANSWER_DEADLINE_S,
+            answer = self.session.post(urllib.parse.urljoin(answer.url, html.unescape(form[1])), data={**hidden, **fields}, timeout=DEADLINE_S,
                                        allow_redirects=False)
         raise AssertionError(f"no end of redirects at {url}")

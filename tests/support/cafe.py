@@ -3,11 +3,11 @@
 import uuid
 
 from cluster import answered
-from crema import id_of, wait_until
+from crema import barrier, id_of
 
 SHOP = {"name": "Crema", "currency": "KRW"}
 GUEST = {"Crema-Guest-Key": "0123456789abcdef" * 2}
-WAIT = {"Prefer": "wait=10"}
+WAIT = {"Prefer": "wait=30"}  # the longest wait that a node grants
 
 
 def won(amount):
@@ -53,7 +53,8 @@ def sell_to_a_guest(node, body, guest=GUEST, **more):
     """A guest orders, and pays at the counter. Waits for the drink, and returns the order's number."""
     number = create(node, "/orders", body | more, guest)
     assert node.post(f"/orders/{number}/pay", json={"paymentMethod": "Cash", "amt": body["amt"]}).ok
-    wait_until(lambda: node.get(f"/drinks/{number}").ok, what="the drink")
+    barrier(node, may_be_blocked=True)
+    assert node.get(f"/drinks/{number}").ok
     return number
 
 

@@ -5,7 +5,7 @@ import contextlib
 import shutil
 import sys
 
-from crema import REPOSITORY, wait_until
+from crema import DEADLINE_S, REPOSITORY, wait_until
 
 TOOLS = REPOSITORY / "build" / "tools"
 sys.path += map(str, TOOLS.glob("python/lib/python3*/site-packages"))  # appended, so Debian's packages take precedence
@@ -15,7 +15,7 @@ from playwright.sync_api import expect, sync_playwright  # noqa: E402
 DESK = {"width": 1280, "height": 900}
 PHONE = {"width": 360, "height": 740}  # a barista's phone
 TOUCH = {"size": PHONE, "has_touch": True, "is_mobile": True}  # options of `visit`
-WAIT_MS = 30_000
+WAIT_MS = 1000 * DEADLINE_S  # for every action and expectation
 expect.set_options(timeout=WAIT_MS)
 
 
@@ -41,7 +41,12 @@ def expect_transient(page, selector, text):
         return seen;
     }""", selector)
     yield
-    wait_until(lambda: text in seen.evaluate("seen => [...seen].join()"), WAIT_MS / 1000, f"{text!r} in {selector}")
+    wait_until(lambda: text in seen.evaluate("seen => [...seen].join()"), f"{text!r} in {selector}")
+
+
+def expect_change(page):
+    """Expects the block to send a change, and waits until the node has acknowledged it. A barrier then covers its effects."""
+    return page.expect_response(lambda answer: answer.request.method != "GET" and answer.ok)
 
 
 def go_to(page, title):

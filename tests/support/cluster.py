@@ -12,14 +12,14 @@ import uuid
 
 import requests
 
-from crema import REPOSITORY, Node, free_port, place, run, run_ok, wait_until
+from crema import DEADLINE_S, REPOSITORY, Node, free_port, place, run, run_ok, wait_until
 
 NAMES = ["n1", "n2", "n3"]
 
 
 def answered(ask):
     """Returns the first response that is not "try again". On a busy machine, a shard may lose its leader at any time."""
-    return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, 60, "an answer")[0]
+    return wait_until(lambda: [answer] if (answer := ask()).status_code != 503 else None, "an answer")[0]
 
 
 def from_all_shards(node, path):
@@ -27,7 +27,7 @@ def from_all_shards(node, path):
     def complete():
         answer = node.get(path, headers=node.as_manager)
         return answer.status_code != 503 and "Crema-Missing-Shards" not in answer.headers and [answer]
-    return wait_until(complete, 60, f"{path} from all shards")[0]
+    return wait_until(complete, f"{path} from all shards")[0]
 
 
 def place_with_key(node, *phone):
@@ -38,10 +38,33 @@ def place_with_key(node, *phone):
 def read_as_a_group(node):
     """The phone numbers of the orders that the group "billing" has not consumed yet."""
     phones = []
-    while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), 30, "a batch")).headers.get("Crema-Receipt"):
+    while receipt := (batch := wait_until(lambda: node.get("/events?group=billing&context=order"), "a batch")).headers.get("Crema-Receipt"):
         phones += [json.loads(line)["phoneNumber"] for line in batch.text.splitlines()]
         assert answered(lambda: node.post("/events/acknowledgements", json={"group": "billing", "receipt": receipt})).status_code == 204
     return sorted(phones)
+
+
+def insist(node, *words):
+    """Runs a command against the node until it succeeds. It fails while a leader changes, or until the cluster has noticed a change."""
+    said = set()
+
+    def succeeds():
+        done = run(*words, "--url", node.base)
+        if done.returncode != 0 and done.stderr not in said:
+            said.add(done.stderr)
+            print(done.stderr)  # pytest shows it with a failure
+        return done.returncode == 0
+    wait_until(succeeds, f"crema {words}", pause_s=0.1)
+
+
+def await_status(node, condition=lambda status: True, what="a status"):
+    """Waits until the node's view of its cluster satisfies the condition, and returns that view."""
+    return wait_until(lambda: (status := Cluster.status(node)) and condition(status) and status, what)
+
+
+def await_report(node, text):
+    """Waits until the node's view of its cluster mentions the text."""
+    await_status(node, lambda status: text in str(status), f"'{text}' in the status")
 
 
 def back_up(node, directory, *options):
@@ -50,14 +73,14 @@ def back_up(node, directory, *options):
         made = run("backup", directory, *options, "--url", node.base)
         assert made.returncode == 0 or "try again" in made.stderr, made.stderr
         return made.returncode == 0
-    wait_until(is_made, 60, "a backup")
+    wait_until(is_made, "a backup")
 
 
 def transfer_leadership(cluster, name, via):
     """A transfer fails if the new leader stalls for an election timeout."""
     def leads():
         return run("cluster", "lead", name, "--url", via.base).returncode == 0 and cluster.leader() is cluster.nodes[name]
-    wait_until(leads, 30, f"{name} leads")
+    wait_until(leads, f"{name} leads")
 
 
 def shards_led(node):
@@ -99,7 +122,7 @@ class Cluster:
         self.wait_for_members(self.nodes)
         return self
 
-    def wait_for_members(self, names, deadline_s=30):
+    def wait_for_members(self, names, deadline_s=DEADLINE_S):
         """Waits until each of these nodes sees all of them as voters. With fewer replicas than nodes, waits until each shard has its
         replicas on its nodes of the ring."""
         replicas = int(self.nodes[min(names)].settings.get("cluster.replicas", 0))
@@ -115,7 +138,7 @@ class Cluster:
             settled = all(seen) and all(is_settled(*shard) for one in seen for shard in enumerate(one.get("shards", [one])))
             return settled and (not replicas or all(self.nodes[m["node"]].is_ready() for m in seen[0]["nodes"] if not m["drained"]))
         try:
-            wait_until(together, deadline_s, f"{names} are one cluster")
+            wait_until(together, f"{names} are one cluster", deadline_s=deadline_s)
         except AssertionError as late:
             said = "\n".join(f"{name}: {self.status(self.nodes[name])}\n{self.nodes[name].tail()}" for name in names)
             raise AssertionError(f"{late}\n{said}") from None
@@ -124,7 +147,7 @@ class Cluster:
     def status(node):
         """Returns None if the node does not respond."""
         try:
-            answer = requests.get(node.base + "/actuator/cluster", headers=node.as_manager, timeout=2, verify=node.authority)
+            answer = requests.get(node.base + "/actuator/cluster", headers=node.as_manager, timeout=DEADLINE_S, verify=node.authority)
             return answer.json() if answer.status_code == 200 else None
         except requests.RequestException:
             return None
@@ -144,7 +167,7 @@ class Cluster:
         def agreed():
             leaders = {(self.status(node) or {}).get("leader") for node in self.running()}
             return leaders.pop() if len(leaders) == 1 else None
-        return self.nodes[wait_until(lambda: (name := agreed()) and self.nodes[name].process is not None and name, 20, "a leader")]
+        return self.nodes[wait_until(lambda: (name := agreed()) and self.nodes[name].process is not None and name, "a leader")]
 
     def leader_and_followers(self):
         """From one observation, because an election can happen between two."""
@@ -170,7 +193,7 @@ def leader_of_three_shards(directory, settings, system="cafeteria"):
     """A single-node cluster. Its leadership never moves, so injected faults stay in effect."""
     with Cluster(directory, system, {**settings, "cluster.shards": 3}, names=["n1"]) as cluster:
         node = cluster.start().nodes["n1"]
-        wait_until(node.is_ready_or_dead, 30, "readiness")
+        node.await_ready()
         from_all_shards(node, "/actuator/contexts")  # readiness needs only one shard
         yield node
 
@@ -219,7 +242,7 @@ class BalancedCluster(Node):
                             return
                         node.restart()
                         self.cluster.wait_for_members(self.cluster.nodes)
-                        wait_until(self.sends_to_all, what="HAProxy sends requests to all nodes")
+                        wait_until(self.sends_to_all, "HAProxy sends requests to all nodes")
             except BaseException as error:
                 self.failed = error
                 raise
@@ -229,7 +252,7 @@ class BalancedCluster(Node):
     def stop(self):
         self.over.set()
         if self.restarting is not None:
-            self.restarting.join(120)
+            self.restarting.join(2 * DEADLINE_S)
         self.kill9()
         self.cluster.end()
         assert self.failed is None, self.failed

@@ -1,7 +1,7 @@
 """Starts, stops, kills, restarts and queries the real binary. Each node has a free port and its own data directory.
 
 Environment: CREMA_BIN names the binary (default build/release/crema), CREMA_SEED repeats a run's random choices.
-Nothing here sleeps for a result: wait_until waits on a condition with a deadline.
+Nothing here sleeps for a result. `barrier` waits for the effects of requests, and `wait_until` for what no request has caused.
 """
 
 import datetime
@@ -22,13 +22,17 @@ os.environ["CREMA_VARY_CONSTANTS"] = "yes"  # see config/README.md
 BINARY = pathlib.Path(os.environ.get("CREMA_BIN", REPOSITORY / "build" / "release" / "crema"))
 CAFE = BINARY.with_name("cafe")
 PROGRAMS = {"bank": BINARY.with_name("bank"), "cafe": CAFE, "warehouse": BINARY.parent / "tests" / "warehouse"}  # by system, if it is not in `crema`
-START_DEADLINE_S = 30
-STOP_DEADLINE_S = 40
-ANSWER_DEADLINE_S = 20
+
+# The timeouts of all tests that are not about time. They are generous, so only a defect reaches them. A test with the marker `timed` runs
+# alone, and its nodes have the timeouts of production (conftest.py).
+os.environ.setdefault("CREMA_TIMEOUT_FACTOR", "10")  # see config/README.md
+DEADLINE_S = 90  # for a start, a stop, a response or a condition. It exceeds runtime.requestTimeoutMs with that factor
 
 
-def wait_until(condition, deadline_s=10.0, what="the condition", pause_s=0.02):
-    """Polls condition() and returns its first true value. Raises AssertionError after the deadline."""
+def wait_until(condition, what="the condition", deadline_s=DEADLINE_S, pause_s=0.02):
+    """Polls condition() and returns its first true value. Raises AssertionError after the deadline.
+
+    Use it for the state of a process, a cluster or another program. For the effects of a request, use `barrier`."""
     end = time.monotonic() + deadline_s
     never = threading.Event()
     while True:
@@ -39,18 +43,51 @@ def wait_until(condition, deadline_s=10.0, what="the condition", pause_s=0.02):
         never.wait(pause_s)
 
 
-def wait_until_equal(actual, expected, what, deadline_s=30):
-    """Calls both functions until their results are equal. A failure shows the last results."""
-    last = []
+def barrier(node, may_be_blocked=False, headers=None):
+    """Returns when all changes that were acknowledged so far have had their effects, in all shards (docs/testing.md#integration-tests).
 
-    def are_equal():
-        last[:] = actual(), expected()
-        return last[0] == last[1]
+    `may_be_blocked`: work for a stopped context or a paused service may remain; it is returned. `headers`: in place of the node's own."""
+    def ask():
+        answer = node.get("/actuator/barrier", params={"timeoutMs": 1000 * (DEADLINE_S - 10)}, headers=headers or node.as_manager)
+        return answer.status_code != 503 and [answer]  # behind a load balancer, the node that was asked may be stopping
 
-    try:
-        wait_until(are_equal, deadline_s, what)
-    except AssertionError as error:
-        raise AssertionError("\n".join(map(str, [error, *last]))) from error
+    answer, = wait_until(ask, "a node that answers")
+    pending = answer.json().get("pending", [])
+    assert answer.ok or (may_be_blocked and pending and all(effect["blocked"] for effect in pending)), answer.text
+    return pending
+
+
+def await_log(node, text, count=1):
+    """Waits until the node has logged the text so often. Returns the lines that have it."""
+    def lines():
+        log = node.data / "logs" / "crema.log"
+        found = [[line for line in file.read_text(errors="replace").splitlines() if text in line] for file in (log, node.output) if file.exists()]
+        return next((lines for lines in found if len(lines) >= count), None)
+
+    return wait_until(lines, f"'{text}' in the log")
+
+
+def await_text(file, text, count=1):
+    """Waits until a file, such as the audit log, has the text so often."""
+    wait_until(lambda: file.exists() and file.read_text(errors="replace").count(text) >= count, f"{text!r} in {file.name}")
+
+
+def await_path(path):
+    """Polls often, so that the caller can interrupt the program that has begun to write there."""
+    wait_until(path.exists, str(path), pause_s=0.001)
+
+
+def await_spans(node, trace_id, kinds):
+    """Waits until the trace has spans of these kinds, and returns all its spans. A span ends after the step's effects are visible."""
+    def read():
+        spans = node.get(f"/actuator/traces/{trace_id}").json().get("spans", [])
+        return kinds <= {span["kind"] for span in spans} and spans
+
+    return wait_until(read, f"spans of {kinds}")
+
+
+def await_metric(node, text):
+    wait_until(lambda: text in node.get("/actuator/prometheus").text, f"{text!r} in the metrics")
 
 
 def make_random():
@@ -99,12 +136,21 @@ def consecutive_ports(count=16):
             return first
 
 
+def await_listener(port):
+    """Waits until another program accepts connections on the port."""
+    def accepts():
+        with socket.socket() as s:
+            return s.connect_ex(("127.0.0.1", port)) == 0
+
+    wait_until(accepts, f"a listener on port {port}")
+
+
 def is_privileged():
     """Whether this process may create networks and mounts. Root in an ordinary container may not."""
     return subprocess.run(["unshare", "--net", "--mount", "true"], capture_output=True).returncode == 0
 
 
-def run(*arguments, binary=BINARY, timeout=60, **options):
+def run(*arguments, binary=BINARY, timeout=2 * DEADLINE_S, **options):
     """Runs `crema ARGUMENTS` to completion."""
     return subprocess.run([binary, *map(str, arguments)], capture_output=True, text=True, timeout=timeout, **options)
 
@@ -120,16 +166,15 @@ class Context:
     def __init__(self, node, name):
         self.node, self.name = node, name
 
-    def _switch(self, action, state):
+    def _switch(self, action):
         answer = self.node.post(f"/actuator/contexts/{self.name}/{action}", headers=self.node.as_manager)
         assert answer.status_code == 200, answer.text
-        wait_until(lambda: self.state() == state, what=f"{self.name} {state}")
 
     def stop(self):
-        self._switch("stop", "stopped")
+        self._switch("stop")
 
     def start(self):
-        self._switch("start", "running")
+        self._switch("start")
 
     def state(self):
         return next(c["state"] for c in self.node.get("/actuator/contexts", headers=self.node.as_manager).json() if c["name"] == self.name)
@@ -172,11 +217,14 @@ class Node:
     def start(self):
         self.launch()
         try:
-            wait_until(self.is_ready_or_dead, START_DEADLINE_S, "readiness")
+            self.await_ready()
         except AssertionError:
             self.kill9()
             raise
         return self
+
+    def await_ready(self):
+        wait_until(self.is_ready_or_dead, "readiness")
 
     def is_ready_or_dead(self):
         assert self.process.poll() is None, f"crema ended with {self.process.returncode}:\n{self.tail()}"
@@ -184,11 +232,11 @@ class Node:
 
     def is_ready(self):
         try:
-            return requests.get(self.base + "/actuator/health/readiness", timeout=2, verify=self.authority).status_code == 200
+            return requests.get(self.base + "/actuator/health/readiness", timeout=DEADLINE_S, verify=self.authority).status_code == 200
         except requests.RequestException:
             return False
 
-    def wait_for_exit(self, deadline_s=STOP_DEADLINE_S):
+    def wait_for_exit(self, deadline_s=DEADLINE_S):
         code = self.process.wait(deadline_s)
         self.process = None
         return code
@@ -200,6 +248,11 @@ class Node:
 
     def terminate(self):
         self.process.send_signal(signal.SIGTERM)
+
+    def begin_to_stop(self):
+        """Returns when the node reports that it is not ready. It needs an http.drainDelayMs."""
+        self.terminate()
+        wait_until(lambda: self.get("/actuator/health/readiness").status_code == 503, "readiness DOWN")
 
     def stop(self):
         """Stops the node gracefully, and expects exit code 0. Closes this thread's connection first, because the node would wait for a last
@@ -221,6 +274,11 @@ class Node:
 
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
+
+    def reload(self, has_effect):
+        """Sends SIGHUP, which is not acknowledged, and waits until has_effect() is true."""
+        self.process.send_signal(signal.SIGHUP)
+        wait_until(has_effect, "the effect of SIGHUP")
 
     def restart(self):
         self.stop()
@@ -249,7 +307,7 @@ class Node:
         return self._local.session
 
     def request(self, method, path, **options):
-        options.setdefault("timeout", ANSWER_DEADLINE_S)
+        options.setdefault("timeout", DEADLINE_S)
         url = path if path.startswith("http") else self.base + path
         return self.session.request(method, url, **options)
 
@@ -270,7 +328,7 @@ class Node:
 
     def connect(self):
         """A raw connection, for input that an HTTP client would not send."""
-        return socket.create_connection((self.host, self.port), timeout=ANSWER_DEADLINE_S)
+        return socket.create_connection((self.host, self.port), timeout=DEADLINE_S)
 
     def lines(self, path, **options):
         """Yields the lines of a stream until it ends. Fails if only heartbeats arrive before the deadline."""
@@ -278,7 +336,7 @@ class Node:
             assert answer.status_code == 200, answer.text
             waiting_since = time.monotonic()
             for line in answer.iter_lines(chunk_size=1):
-                assert line or time.monotonic() - waiting_since < 3 * ANSWER_DEADLINE_S, f"{path} sends nothing but heartbeats"
+                assert line or time.monotonic() - waiting_since < DEADLINE_S, f"{path} sends nothing but heartbeats"
                 yield line.decode()
                 if line:
                     waiting_since = time.monotonic()
@@ -289,6 +347,11 @@ def inject(node, **fault):
     answer = node.post("/actuator/faults", json=fault, headers=node.as_manager)
     assert answer.status_code == 201, answer.text
     return answer.json()
+
+
+def await_fired(node, fault, shard=None):
+    """Waits until a fault that `inject` has returned has fired."""
+    wait_until(lambda: node.get(f"/actuator/faults/{fault['id']}", params={"shard": shard}, headers=node.as_manager).json()["fired"], "the fault")
 
 
 def dead_letters(node):
@@ -331,9 +394,10 @@ def by_order(node, collection, order_id):
     return embedded(node.get(f"/{collection}/search/findByOrderId?orderId={order_id}"), collection)
 
 
-def drink_of(node, order_id, deadline_s=10):
-    """Waits until the order's drink exists, and returns it."""
-    found = wait_until(lambda: by_order(node, "drinks", order_id), deadline_s, f"the drink of order {order_id}")
+def drink_of(node, order_id):
+    """Returns the number of the order's drink, after a barrier."""
+    barrier(node, may_be_blocked=True)
+    found = by_order(node, "drinks", order_id)
     assert len(found) == 1
     return id_of(found[0]["_links"]["self"]["href"])
 
@@ -356,34 +420,22 @@ def sum_of(node, phone, month):
     return found[0]["sumAmt"] if found else None
 
 
-def nothing_under_way(node):
-    """Waits until all durable messages are delivered, also those of timers. A device always has a timer for its expiry."""
-    def rests():
-        answer = node.get("/actuator/contexts", headers=node.as_manager)
-        return answer.ok and "Crema-Missing-Shards" not in answer.headers and not any(c.get("outbox", 0) for c in answer.json() if c["name"] != "device")
-
-    wait_until(rests, 60, "nothing is under way")
-
-
 def check_survives_kill9(node, paths):
     """Each path has the same response after a crash and a restart."""
     before = [node.get(path).json() for path in paths]
     node.kill9()
     node.start()
-    nothing_under_way(node)
+    barrier(node)
     assert [node.get(path).json() for path in paths] == before
 
 
-def books_balance(node, deadline_s=60):
-    """Waits until all books balance, and returns them by name. Fails immediately if a book is broken."""
-
-    def balanced():
-        answer = node.get("/actuator/books", headers=node.as_manager)
-        told = answer.json()
-        assert told["status"] != "broken", told
-        return "Crema-Missing-Shards" not in answer.headers and told["status"] == "balanced" and told["behind"] == 0 and told["books"]
-
-    return {book["name"]: book for book in wait_until(balanced, deadline_s, "balanced books")}
+def books_balance(node):
+    """Asserts that all books balance after a barrier, and returns them by name."""
+    barrier(node)
+    answer = wait_until(lambda: "Crema-Missing-Shards" not in (got := node.get("/actuator/books", headers=node.as_manager)).headers and got,
+                        "an answer of all shards")
+    assert answer.json()["status"] == "balanced", answer.text
+    return {book["name"]: book for book in answer.json()["books"]}
 
 
 def total(node, collection):
@@ -426,4 +478,4 @@ def await_backup(node):
     def is_complete():
         asked, health = time.monotonic(), backup_health(node)
         return health["status"] == "UP" and not health["errors"] and asked - (health["ageMs"] + 1) / 1000 > since
-    wait_until(is_complete, 60, "the backup")
+    wait_until(is_complete, "the backup")

@@ -13,7 +13,7 @@ def printed_links(node):
 
 def owner_link(node, nth=0):
     """Waits for the owner's nth sign-in link, counting those of earlier starts."""
-    return wait_until(lambda: printed_links(node)[nth:], 60, "the owner's link")[0]
+    return wait_until(lambda: printed_links(node)[nth:], "the owner's link")[0]
 
 
 def join(page, url):

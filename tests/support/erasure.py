@@ -4,7 +4,7 @@ import ctypes
 import re
 
 from cluster import answered
-from crema import all_rows, run
+from crema import DEADLINE_S, all_rows, run
 
 ZSTD = ctypes.CDLL("libzstd.so.1")
 ZSTD.ZSTD_findFrameCompressedSize.restype = ZSTD.ZSTD_decompress.restype = ctypes.c_ssize_t  # an error is negative
@@ -14,7 +14,7 @@ SMALL_FILES = {"data.logSegmentBytes": 1 << 20}
 
 
 def forget(node, *subjects):
-    said = run("forget", *subjects, "--url", node.base, "--timeout", "80s", binary=node.binary, timeout=90)
+    said = run("forget", *subjects, "--url", node.base, "--timeout", f"{DEADLINE_S}s", binary=node.binary)
     assert said.returncode == 0, said.stderr + node.tail()
 
 

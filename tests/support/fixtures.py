@@ -90,18 +90,11 @@ def small_disk(tmp_path):
 
 @pytest.fixture(scope="module")
 def node(tmp_path_factory, request, layout):
-    """One node with default settings for all tests of a file. With --cluster, three nodes behind a load balancer. With
-    --microservices, their gateway."""
-    kind = request.config.getoption("--cluster", None)
-    shards = request.config.getoption("--shards", 1)
-    more = {"shards": shards, "replicas": request.config.getoption("--replicas")} if kind else {"settings": {"cluster.shards": shards} if shards > 1 else {}}
-    if request.config.getoption("--microservices", False):
-        make = in_layout("microservices")
-    else:
-        make = BalancedCluster if kind else in_layout(layout)
-    shared = make(tmp_path_factory.mktemp("node"), system=system_of(request), **more)
+    """One node with default settings for all tests of a file."""
+    directory, system = tmp_path_factory.mktemp("node"), system_of(request)
+    shared = BalancedCluster(directory, system) if layout == "restarting" else in_layout(layout)(directory, system=system)
     shared.start()
-    if kind == "restarting":
+    if layout == "restarting":
         shared.restart_one_after_the_other()
     yield shared
     if shared.process is not None:

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import time
 
-from crema import REPOSITORY, free_port
+from crema import DEADLINE_S, REPOSITORY, free_port
 
 SOURCES, INSTALLED = REPOSITORY / "modules/kafka/tests/clients", REPOSITORY / "build/kafka"
 
@@ -76,7 +76,7 @@ class Readers:
             process.kill()
             process.wait()
 
-    def read_until(self, condition, what, deadline_s=120):
+    def read_until(self, condition, what, deadline_s=DEADLINE_S):
         end = time.monotonic() + deadline_s
         while not condition():
             assert time.monotonic() < end, f"{what} did not come true within {deadline_s} s; {self.count} events were read"

@@ -1,11 +1,18 @@
-"""Runs a test that was written for one node against a cluster with shards, or against microservices."""
+"""Runs a test that was written for one node in the layout that --layout names.
+
+process        one process with one shard
+shards         one process with three shards
+cluster        three nodes with two replicas of each of three shards, so the node under test forwards some requests
+microservices  the gateway of a process for each context
+restarting     three nodes behind HAProxy during rolling restarts; only for the fixture `node`, and for requests with a key
+"""
 
 from cluster import Cluster
-from crema import Node, wait_until
+from crema import DEADLINE_S, Node, wait_until
 from microservices import Microservices
 from shifted_clock import ShiftedClock
 
-LAYOUTS = ["process", "cluster", "microservices"]
+LAYOUTS = ["process", "cluster", "microservices"]  # in which an application can be deployed
 # Fifteen processes do not find each other on two busy cores. Each other context has a process of its own.
 GROUPS = {"cafe": [["order", "guestQuota"], ["shop", "menu", "picture"], ["drink", "customercenter", "till", "report"],
                    ["reconciliation", "paymentAccount", "accountMovement"]]}
@@ -13,6 +20,9 @@ GROUPS = {"cafe": [["order", "guestQuota"], ["shop", "menu", "picture"], ["drink
 
 def in_layout(layout, kind=Node, **attributes):
     """A class like `kind`, which is Node or derives from it. Its objects are whole systems."""
+    assert layout != "restarting", "only the fixture `node` has this layout"
+    if layout == "shards":
+        return type(kind.__name__, (kind,), {"base_settings": {**kind.base_settings, "cluster.shards": 3}})
     return kind if layout == "process" else type(kind.__name__, (WithPeers, kind), {"layout": layout, **attributes})
 
 
@@ -52,8 +62,8 @@ class WithPeers:
         super().launch()
         try:
             if self.layout == "cluster":
-                self.whole.wait_for_members(self.whole.nodes, 60)
-                wait_until(lambda: self.whole.status(self)["status"] == "UP", 60, "a leader for each shard")
+                self.whole.wait_for_members(self.whole.nodes, DEADLINE_S)
+                wait_until(lambda: self.whole.status(self)["status"] == "UP", "a leader for each shard")
             else:
                 self.whole.wait_until_whole()
         except AssertionError:

@@ -13,6 +13,11 @@ def open_items(node):
     return {item["id"]: item for item in listed.json().get("open", [])}
 
 
+def await_open_items(node, count=1):
+    """The shards compare their records after a recovery, which no request causes."""
+    return wait_until(lambda: len(items := open_items(node)) >= count and items, "the open items")
+
+
 @contextlib.contextmanager
 def lost_payments(directory, count, settings=None):
     """Yields the system, and the ids of the open items: one for each order whose payment is lost."""
@@ -32,5 +37,5 @@ def lost_payments(directory, count, settings=None):
         run_ok("recover", "--data", payment.data, "--yes")
         payment.launch()
         system.wait_until_whole()
-        wait_until(lambda: set(open_items(system.gateway)) == set(ids), 30, "the open items")
+        assert set(await_open_items(system.gateway, count)) == set(ids)
         yield system, ids

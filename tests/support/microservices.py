@@ -64,7 +64,11 @@ class Microservices(Cluster):
             voters = [[m for m in shard["nodes"] if m["role"] in ("leader", "follower")] for shard in status["shards"]]
             return len(voters[0]) == len(status["microservices"]) + 1 and all(
                 len(voters[shard]) == len(m["nodes"]) for m in status["microservices"] for shard in m["shards"])
-        wait_until(lambda: all(map(is_whole, self.nodes.values())), 60, "all microservices")
+        wait_until(lambda: all(map(is_whole, self.nodes.values())), "all microservices")
+
+    def await_down(self, *names):
+        """Until the gateway reports exactly these microservices as down."""
+        wait_until(lambda: self.down() == set(names), f"the outage of {names}")
 
     def down(self, via=None):
         """The microservices that a node reports as down."""

@@ -29,11 +29,21 @@ class PayingShop:
     def paid_order(self, amount=1000):
         number, page = self.order(amount)
         self.sandbox.pay(page)
-        self.wait_for(f"/orders/{number}", status="Ordered")
+        self.expect(f"/orders/{number}", status="Ordered")
         return number
 
+    def barrier(self):
+        self.sandbox.barrier(self.node, may_be_blocked=True)
+
+    def expect(self, path, **fields):
+        """Asserts that the resource has these values after a barrier, and returns it."""
+        self.barrier()
+        seen = self.node.get(path).json()
+        assert fields.items() <= seen.items(), f"{path} lacks {fields}: {seen}\n{self.node.tail(15)}"
+        return seen
+
     def wait_for(self, path, **fields):
-        """Waits until the resource has these values, and returns it."""
+        """Like expect, for the effect of a timer: a poll or an expiry."""
         def has_them():
             nonlocal seen
             seen = self.node.get(path).json()
@@ -41,7 +51,7 @@ class PayingShop:
 
         seen = None
         try:
-            wait_until(has_them, 20, f"{path} has {fields}")
+            wait_until(has_them, f"{path} has {fields}")
         except AssertionError as late:
             raise AssertionError(f"{late}: {seen}\n{self.node.tail(15)}") from None
         return seen
@@ -75,17 +85,19 @@ class PayingShop:
         return self.sandbox.post(f"/sandbox/payments/{self.at_provider(number)['id']}/dispute", json={"status": status}).json()
 
     def open_items(self):
+        """After a barrier."""
+        self.barrier()
         return [item for _, item in all_rows(self.node, "openItems")]
 
     def resolve(self, kind, resolution):
-        """Waits for an open item of this kind, resolves it, and returns it."""
-        item = wait_until(lambda: [item for item in self.open_items() if item["kind"] == kind], 20, f"an item {kind}")[0]
+        """Resolves an open item of this kind, and returns it."""
+        item, *_ = [item for item in self.open_items() if item["kind"] == kind]
         answer = self.node.post(f"/{item['collection']}/{item['number']}/resolve", json={"kind": kind, "amount": item["amount"], "resolution": resolution})
         assert answer.status_code == 200, answer.text
         return item
 
     def reconcile(self):
-        answer = self.node.post("/reconciliations", json={}, headers={"Prefer": "wait=15"})
+        answer = self.node.post("/reconciliations", json={}, headers=WAIT)
         assert answer.ok and answer.json()["status"] == "Completed", answer.text
 
     def go_live(self, directory):

@@ -4,7 +4,7 @@ import concurrent.futures
 import contextlib
 import types
 
-from crema import wait_until
+from crema import await_fired
 
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill", "pay.bulkhead.callTimeoutMs": 60_000, "runtime.askTimeoutMs": 60_000,
             "runtime.requestTimeoutMs": 60_000, "runtime.stepTimeoutMs": 600_000}
@@ -27,11 +27,12 @@ def pending_order(node, shard_of_pay=0, order_at=None):
     assert node.post("/customers", json={"name": "Kim"}).status_code == 201
     assert node.post("/foodCatalogs", json={"name": "egg", "stock": STOCK, "price": 1000}).status_code == 201
     faults = f"/actuator/faults?shard={shard_of_pay}"
-    assert node.post(faults, json={"target": "pay", "kind": "hang", "count": 1}, headers=node.as_manager).status_code == 201
+    hang = node.post(faults, json={"target": "pay", "kind": "hang", "count": 1}, headers=node.as_manager)
+    assert hang.status_code == 201
     with concurrent.futures.ThreadPoolExecutor() as pool:
         try:
-            answer = pool.submit((order_at or node).post, "/orders", json=ORDER, timeout=90)
-            wait_until(lambda: node.get(faults, headers=node.as_manager).json()[0]["fired"], what="a payment that hangs")
+            answer = pool.submit((order_at or node).post, "/orders", json=ORDER)
+            await_fired(node, hang.json(), shard=shard_of_pay)
             yield types.SimpleNamespace(answer=answer, meanwhile=pool.submit)
         finally:
             assert node.delete(faults, headers=node.as_manager).ok

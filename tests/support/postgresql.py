@@ -37,13 +37,13 @@ class Database:
         settings += [f"--{name}={value}" for name, value in self.settings.items()]
         with open(self.directory / "server.log", "ab") as log:
             self.process = subprocess.Popen([*self.as_owner, PROGRAMS / "postgres", "-D", self.directory / "data", *settings], stdout=log, stderr=log)
-        wait_until(lambda: subprocess.run([PROGRAMS / "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(self.port)]).returncode == 0, 30, "the database's start")
+        wait_until(lambda: subprocess.run([PROGRAMS / "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(self.port)]).returncode == 0, "the database's start")
 
     def kill9(self):
         """Kills the server and its children. Unsynced data may be lost."""
         children = subprocess.run(["pgrep", "-P", str(self.pid())], capture_output=True, text=True).stdout.split()
         self.signal(signal.SIGKILL)
-        wait_until(lambda: not any(pathlib.Path("/proc", child).exists() for child in children), 10, "the end of its children")
+        wait_until(lambda: not any(pathlib.Path("/proc", child).exists() for child in children), "the end of its children")
 
     def pid(self):
         return int((self.directory / "data" / "postmaster.pid").read_text().split()[0])

@@ -6,7 +6,7 @@ import subprocess
 import requests
 import yaml
 
-from crema import REPOSITORY, free_port, wait_until
+from crema import DEADLINE_S, REPOSITORY, free_port, wait_until
 
 PROGRAM = REPOSITORY / "build" / "tools" / "prometheus"  # tests/tools/install.sh
 OBSERVE = REPOSITORY / "deploy" / "observe"
@@ -34,8 +34,8 @@ class Prometheus:
                                              f"--storage.tsdb.path={self.directory}/tsdb", f"--web.listen-address={self.address}"],
                                             stdout=out, stderr=out)
         try:
-            wait_until(self.is_ready, 30, "Prometheus")
-            wait_until(lambda: len(self.ask("up == 1")) == len(scrape["static_configs"]), 30, "Prometheus sees every node", pause_s=0.2)
+            nodes = len(scrape["static_configs"])
+            wait_until(lambda: self.is_ready() and len(self.ask("up == 1")) == nodes, "Prometheus sees every node", pause_s=0.2)
         except BaseException:
             self.__exit__()
             raise
@@ -47,18 +47,22 @@ class Prometheus:
 
     def is_ready(self):
         try:
-            return requests.get(f"http://{self.address}/-/ready", timeout=10).ok
+            return requests.get(f"http://{self.address}/-/ready", timeout=DEADLINE_S).ok
         except requests.ConnectionError:
             return False
 
     def get(self, path, **parameters):
-        answer = requests.get(f"http://{self.address}/api/v1/{path}", params=parameters, timeout=10)
+        answer = requests.get(f"http://{self.address}/api/v1/{path}", params=parameters, timeout=DEADLINE_S)
         assert answer.ok, f"{parameters}: {answer.text}"
         return answer.json()["data"]
 
     def ask(self, expression):
         """The labels of each series that has a numeric value."""
         return [one["metric"] for one in self.get("query", query=expression)["result"] if one["value"][1] != "NaN"]
+
+    def await_series(self, expression, meanwhile=lambda: None):
+        """Waits until the expression has a result, and returns its labels."""
+        return wait_until(lambda: meanwhile() or self.ask(expression), expression, pause_s=0.25)
 
     def await_alerts(self, job, expected, meanwhile=lambda: None):
         """Waits until the alerts with exactly these summaries fire, and no other is pending. Returns their labels."""
@@ -70,7 +74,7 @@ class Prometheus:
             return sorted(alert["annotations"]["summary"] for alert in found) == sorted(expected) and all(a["state"] == "firing" for a in found)
 
         try:
-            wait_until(are_expected, 60, f"the alerts {expected}", pause_s=0.25)
+            wait_until(are_expected, f"the alerts {expected}", pause_s=0.25)
         finally:
             print("Alerts:", *(alert["labels"] for alert in found), sep="\n")
         return [alert["labels"] for alert in found]

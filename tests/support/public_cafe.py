@@ -9,7 +9,7 @@ import secrets
 import ssl
 
 from cafe import create
-from crema import ANSWER_DEADLINE_S, Node, run
+from crema import DEADLINE_S, Node, run
 from devices import DEVICES, owner_link
 
 PAGE = {"Crema-Page": "1"}
@@ -63,7 +63,7 @@ class Client(http.client.HTTPSConnection):
     """One connection. It is opened by the first request."""
 
     def __init__(self, cafe, source, headers=None):
-        super().__init__("localhost", cafe.port, timeout=ANSWER_DEADLINE_S, source_address=(source, 0), context=cafe.tls)
+        super().__init__("localhost", cafe.port, timeout=DEADLINE_S, source_address=(source, 0), context=cafe.tls)
         self.cafe, self.headers = cafe, {"Content-Type": "application/json", **(headers or {})}
 
     def begin(self, method, path, body=None, headers=None):

@@ -34,7 +34,7 @@ def s3_server(directory):
                "-volume.minFreeSpace=0", "-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", *(f"-{name}={port}" for name, port in ports.items())]
     with open(directory / "weed.out", "wb") as out, subprocess.Popen(command, cwd=directory, stdout=out, stderr=out) as server:
         try:
-            wait_until(lambda: put(f"{endpoint}/bucket"), 90, "a bucket", pause_s=0.25)
+            wait_until(lambda: put(f"{endpoint}/bucket"), "a bucket", pause_s=0.25)
             yield server, {"backup.s3.endpoint": endpoint, "backup.s3.credentialsFile": directory / "key"}
         finally:
             server.kill()

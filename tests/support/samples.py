@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from cafe import GUEST, create, open_cafe, sell, won
-from crema import drink_of, unused_collections, wait_until
+from crema import barrier, drink_of, unused_collections
 
 
 SETTINGS = {"http.managementToken": "a-token-for-tools"}
@@ -69,19 +69,16 @@ class Sample:
         self.node = node
         system = SYSTEMS_AND_CAFE[node.system]
         for method, path, body in system.requests:
-            wait_until(lambda: self._done(method, path, body), what=f"{method} {path}")
+            answer = node.request(method, path, json=body)
+            assert answer.ok, answer.text
+            barrier(node)
         system.then(node)
+        barrier(node)
         self.unused = unused_collections(node) | system.unused_views
         self.document = node.get("/openapi.json").json()
         self.collections = sorted(node.get("/profile").json()["_links"].keys() - {"self"} - self.unused)
         for name in self.collections:
-            wait_until(lambda: self.rows(name), what=f"a row in /{name}")
-
-    def _done(self, method, path, body):
-        """A 404 means that another context has not created the resource yet."""
-        answer = self.node.request(method, path, json=body)
-        assert answer.ok or answer.status_code == 404, answer.text
-        return answer.ok
+            assert self.rows(name), f"/{name} has no row"
 
     def rows(self, collection):
         return self.node.get(f"/{collection}").json()["_embedded"][collection]

@@ -4,10 +4,11 @@ import functools
 import pathlib
 import subprocess
 import threading
+import time
 
 import requests
 
-from crema import ANSWER_DEADLINE_S, BINARY, free_port, wait_until
+from crema import BINARY, DEADLINE_S, barrier, free_port, wait_until
 
 PROGRAM = BINARY.with_name("crema-sandbox")
 PROVIDERS = ["stripe", "toss"]
@@ -62,7 +63,7 @@ class Sandbox:
 
     def request(self, method, path, **options):
         """A request to the control API must succeed."""
-        answer = self.session.request(method, self.base + path, timeout=ANSWER_DEADLINE_S, **options)
+        answer = self.session.request(method, self.base + path, timeout=DEADLINE_S, **options)
         assert answer.ok or not path.startswith("/sandbox/"), answer.text
         return answer
 
@@ -77,10 +78,10 @@ class Sandbox:
 
     def pay(self, url, outcome="pay", returns=True):
         """Submits the payment page. With `returns`, follows one redirect back to the shop. Returns the last response."""
-        answer = self.session.post(url, data={"outcome": outcome}, allow_redirects=False, timeout=ANSWER_DEADLINE_S)
+        answer = self.session.post(url, data={"outcome": outcome}, allow_redirects=False, timeout=DEADLINE_S)
         assert answer.status_code in (200, 303), answer.text
         if returns and answer.is_redirect:
-            return self.session.get(answer.headers["Location"], allow_redirects=False, timeout=ANSWER_DEADLINE_S)
+            return self.session.get(answer.headers["Location"], allow_redirects=False, timeout=DEADLINE_S)
         return answer
 
     def ledger(self):
@@ -101,6 +102,17 @@ class Sandbox:
     def settle(self):
         self.post("/sandbox/settle")
 
-    def wait_until_idle(self, deadline_s=30):
+    def wait_until_idle(self):
         """Waits until every webhook is delivered and no task is pending."""
-        wait_until(lambda: self.health()["pending"] == 0, deadline_s, "an idle sandbox")
+        wait_until(lambda: self.health()["pending"] == 0, "an idle sandbox")
+
+    def barrier(self, node, **options):
+        """The node's barrier, which here also covers webhooks and their effects. A task that a fault has postponed needs settle() first."""
+        end = time.monotonic() + DEADLINE_S
+        while True:
+            before = self.health()["requests"]
+            self.wait_until_idle()
+            barrier(node, **options)
+            if self.health()["requests"] == before:  # only a request of the node can have caused another webhook
+                return
+            assert time.monotonic() < end, "the node keeps calling the sandbox"

@@ -3,9 +3,10 @@
 import json
 import os
 import re
-import shutil
 import subprocess
-import time
+
+from clients import Clients
+from crema import DEADLINE_S, total, wait_until
 
 OPTIONS = """\
 verbose = false
@@ -31,65 +32,29 @@ follow-location = false
 """
 
 
-ANSWER_S = 20  # the request timeout
+def siege(directory, url, body=None, concurrent=100, repetitions=20, connection="keep-alive"):
+    """Each user sends `POST url body`, or `GET url` if there is no body. All requests must succeed. Returns their number.
+
+    The run is not limited by time, because siege 4.0.7 can hang when its timer cancels its threads."""
+    rc = directory / "siegerc"
+    rc.write_text(OPTIONS.format(connection=connection, answer_s=DEADLINE_S))
+    line = ["siege", f"--rc={rc}", f"-c{concurrent}", f"-r{repetitions}", "--content-type", "application/json",
+            url if body is None else f"{url} POST {json.dumps(body)}"]
+    done = subprocess.run(line, capture_output=True, text=True, env={**os.environ, "HOME": str(directory)}, timeout=2 * DEADLINE_S)
+    found = re.search(r"\{[^{}]*\"transactions\"[^{}]*\}", done.stdout)
+    assert found, done.stdout + done.stderr
+    figures = json.loads(found[0])
+    assert figures["failed_transactions"] == 0 and figures["availability"] == 100.0, f"{figures}\n{done.stderr}"
+    assert figures["successful_transactions"] == concurrent * repetitions, figures
+    return concurrent * repetitions
 
 
-class SiegeHung(AssertionError):
-    """siege 4.0.7 did not exit, long after every request must have completed or timed out. This does not indicate a node failure."""
+def under_siege(*arguments, **options):
+    """Repeats `siege` during a `with` block. Its `results` are the numbers of requests."""
+    return Clients(lambda: siege(*arguments, **options))
 
 
-class Siege:
-    """One siege of `POST url body`, or of `url` where there is no body. start() returns at once, result() waits.
-
-    The run ends after `seconds`, or after `repetitions` requests per user. Use `repetitions` for a thousand users, because siege cannot
-    always stop that many when the time is up. `seconds` is then the time limit.
-    """
-
-    def __init__(self, directory, url, body=None, concurrent=100, seconds=10, connection="keep-alive", repetitions=None):
-        self.directory = directory
-        self.rc = directory / "siegerc"
-        self.rc.write_text(OPTIONS.format(connection=connection, answer_s=ANSWER_S))
-        self.seconds = seconds
-        end = f"-r{repetitions}" if repetitions else f"-t{seconds}S"
-        self.line = [shutil.which("siege") or "siege", f"--rc={self.rc}", f"-c{concurrent}", end, "--content-type", "application/json",
-                     url if body is None else f"{url} POST {json.dumps(body)}"]
-        self.process = self.deadline = None
-
-    def start(self):
-        home = {**os.environ, "HOME": str(self.directory)}
-        self.process = subprocess.Popen(self.line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=home)
-        self.deadline = time.monotonic() + self.seconds + 2 * ANSWER_S
-        return self
-
-    def running(self):
-        """Whether siege is still running. Raises SiegeHung after the time limit."""
-        if self.process.poll() is not None:
-            return False
-        if time.monotonic() > self.deadline:
-            self.give_up()
-        return True
-
-    def give_up(self):
-        self.process.kill()
-        raise SiegeHung("siege did not end") from None
-
-    def result(self):
-        """The final figures: transactions, availability (%), failed_transactions, transaction_rate (1/s), response_time (s) …"""
-        try:
-            output, _ = self.process.communicate(timeout=self.seconds + 2 * ANSWER_S)
-        except subprocess.TimeoutExpired:
-            self.give_up()
-        found = re.search(r"\{[^{}]*\"transactions\"[^{}]*\}", output)
-        assert found, f"siege said:\n{output}"
-        figures = json.loads(found[0])
-        print("siege:", figures)
-        return figures
-
-    @staticmethod
-    def mean_s(figures):
-        """The mean over all responses. siege itself divides the total time by the number of requests that were not rejected."""
-        answers = figures["transactions"] + figures["failed_transactions"]
-        return figures["response_time"] * figures["transactions"] / answers
-
-    def run(self):
-        return self.start().result()
+def await_orders(node, further=100):
+    """Waits until the load is under way."""
+    goal = total(node, "orders") + further
+    wait_until(lambda: total(node, "orders") >= goal, "orders under load")

@@ -2,7 +2,7 @@
 
   - "$ " starts a command. The lines up to the next command are its expected output. The exit code must be 0.
   - "…" matches any text within a line; a line with only "…" matches any lines, or none. If no output is shown, none may be printed.
-  - A read-only command is repeated until its output matches, because some effects are asynchronous. Other commands run once.
+  - Each command runs once, so a page must show every wait that it needs.
   - `PROGRAM serve` and `./run.sh` run in a separate terminal, and count as started when the node is ready. A command that ends with
     "&" is not waited for. `kill` completes when a node has exited: with code 0, except after -9.
   - `PROGRAM launch` runs there too, until the next start, and counts as started when it has printed what is shown.
@@ -18,14 +18,11 @@ import subprocess
 import requests
 
 import extract
-from crema import START_DEADLINE_S, STOP_DEADLINE_S, consecutive_ports, free_port, wait_until
+from crema import DEADLINE_S, consecutive_ports, free_port, wait_until
 
 SERVES = re.compile(r"(\S+ serve|\./run\.sh)( [^|]*)?")
 LAUNCHES = re.compile(r"\S+ launch .*")
-READS = re.compile(r"curl (?!.*(-X|--json|-d))|grep |\S+ (events|trace|verify|health|cluster status)")
 COMMAND_DEADLINE_S = 400  # a command may be a build
-ANSWER_DEADLINE_S = 20
-LAUNCH_DEADLINE_S = 90  # many nodes on a busy machine
 
 
 def typed_in(page):
@@ -79,20 +76,12 @@ class Terminal:
         elif SERVES.fullmatch(command):
             self.serve(command, shown)
         else:
-            differs = self.read(command, shown) if READS.match(command) else self.run(command, shown)
+            differs = self.run(command, shown)
             assert differs is None, differs
         if command.startswith("kill ") and not self.launcher:
-            ended = wait_until(lambda: next((node for node in self.nodes if node.poll() is not None), None), STOP_DEADLINE_S, "the node's end")
+            ended = wait_until(lambda: next((node for node in self.nodes if node.poll() is not None), None), "the node's end")
             self.nodes.remove(ended)
             assert ended.returncode == (-signal.SIGKILL if "-9" in command else 0), self.said()
-
-    def read(self, command, shown):
-        """Like run(), but retries until the deadline."""
-        try:
-            wait_until(lambda: self.run(command, shown) is None, ANSWER_DEADLINE_S)
-        except AssertionError:
-            return self.run(command, shown)
-        return None
 
     def run(self, command, shown):
         """Returns None if the output matches `shown`, otherwise a description of the failure."""
@@ -112,29 +101,32 @@ class Terminal:
         assert not self.nodes, "one node runs already"
         self.start(f"env CREMA_CLUSTER__LISTEN={self.here('127.0.0.1:7000')} {command}")
         self.launcher = self.nodes[0]
-        wait_until(lambda: agrees(shown, self.said()) or self.launcher.poll() is not None, LAUNCH_DEADLINE_S, f"'{shown}'")
+        wait_until(lambda: agrees(shown, self.said()) or self.launcher.poll() is not None, f"'{shown}'")
         assert self.launcher.poll() is None, self.said()
 
     def stop_launcher(self):
         if self.launcher:
             self.launcher.terminate()
-            assert self.launcher.wait(STOP_DEADLINE_S) == 0, self.said()
+            assert self.launcher.wait(DEADLINE_S) == 0, self.said()
             self.nodes, self.launcher = [], None
 
     def serve(self, command, shown):
         self.stop_launcher()
         assert not self.nodes, "one node runs already"
         self.start(command)
-        wait_until(self.is_ready, START_DEADLINE_S, "readiness")
+        wait_until(self.is_ready, "readiness")
         if shown:
-            wait_until(lambda: any(agrees(shown, line) for line in self.said().splitlines()), ANSWER_DEADLINE_S, f"'{shown}' in the node's terminal")
+            wait_until(lambda: any(agrees(shown, line) for line in self.said().splitlines()), f"'{shown}' in the node's terminal")
 
     def is_ready(self):
         assert self.nodes[0].poll() is None, f"the node ended with {self.nodes[0].returncode}:\n{self.said()}"
         try:
-            return requests.get(f"http://{self.address}/actuator/health/readiness", timeout=2).status_code == 200
+            return requests.get(f"http://{self.address}/actuator/health/readiness", timeout=DEADLINE_S).status_code == 200
         except requests.RequestException:
             return False
+
+    def await_output(self, text):
+        wait_until(lambda: text in self.said(), f"'{text}' in the node's terminal")
 
     def said(self):
         return self.output.read_text(errors="replace") if self.output.exists() else ""
@@ -142,4 +134,4 @@ class Terminal:
     def close(self):
         for node in self.nodes:
             node.kill()
-            node.wait(STOP_DEADLINE_S)
+            node.wait(DEADLINE_S)

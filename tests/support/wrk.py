@@ -4,6 +4,8 @@ import json
 import shutil
 import subprocess
 
+from crema import DEADLINE_S
+
 SCRIPT = """\
 wrk.method = "POST"
 wrk.headers["Content-Type"] = "application/json"
@@ -20,8 +22,8 @@ def wrk(directory, url, body, seconds, connections=100):
     """Returns statistics over all responses, regardless of status."""
     script = directory / "post.lua"
     script.write_text(SCRIPT % json.dumps(json.dumps(body)))
-    line = [shutil.which("wrk") or "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "10s", "-s", str(script), url]
-    said = subprocess.run(line, capture_output=True, text=True, timeout=seconds + 60)
+    line = [shutil.which("wrk") or "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", f"{DEADLINE_S}s", "-s", str(script), url]
+    said = subprocess.run(line, capture_output=True, text=True, timeout=seconds + DEADLINE_S)
     assert said.returncode == 0, said.stderr
     figures = json.loads(said.stdout.splitlines()[-1])
     print("wrk:", figures)

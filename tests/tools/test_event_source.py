@@ -5,7 +5,7 @@ import os
 import subprocess
 import threading
 
-from crema import all_events, nothing_under_way, place, wait_until
+from crema import all_events, barrier, place, wait_until
 from tools import HERE, TOOLS
 
 
@@ -30,6 +30,12 @@ class Follower:
     def __enter__(self):
         return self
 
+    def catch_up(self, node):
+        barrier(node)
+        offsets = [event["offset"] for event in all_events(node)]
+        wait_until(lambda: len(self.events) >= len(offsets), "all events")
+        assert self.offsets() == offsets
+
     def __exit__(self, *_):
         self.process.kill()
         self.process.wait()
@@ -39,14 +45,13 @@ def test_it_follows_over_a_crash_and_misses_and_doubles_nothing(make_node):
     node = make_node()
     place(node)
     with Follower(f"{node.base}/events") as follower:
-        wait_until(lambda: follower.offsets() == [e["offset"] for e in all_events(node)], 30, "what had happened before")
+        follower.catch_up(node)
         place(node)
-        wait_until(lambda: follower.offsets() == [e["offset"] for e in all_events(node)], 30, "what happened meanwhile")
+        follower.catch_up(node)
         node.kill9()
         node.start()
         place(node)
-        nothing_under_way(node)
-        wait_until(lambda: follower.opened >= 2, 30, "the second connection")
-        wait_until(lambda: len(follower.events) >= len(all_events(node)), 30, "what happened after the crash")
+        follower.catch_up(node)
+        assert follower.opened >= 2
         told = all_events(node)
     assert [e["data"] for e in follower.events] == told

@@ -12,7 +12,7 @@ import threading
 import pytest
 
 from cafe import GUEST, SHOP, WAIT, basket, create, won
-from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, drink_of, set_clock, wait_until
+from crema import BINARY, REPOSITORY, SETTABLE_CLOCK, barrier, drink_of, set_clock
 from devices import DEVICES, owner_link
 from generated_client import GeneratedClient, hey_api, oapi_codegen, openapi_python_client
 from paying_shop import PayingShop, quick
@@ -46,10 +46,9 @@ def example_request(client, operation, row):
 
 
 def first_row(client, collection, has=lambda row: True):
-    def find():
-        return next(filter(has, client.done(client.document["paths"][f"/{collection}"]["get"]["operationId"])["_embedded"][collection]), None)
-
-    return wait_until(find, 20, f"a row in /{collection}")
+    barrier(client.node)
+    first, *_ = filter(has, client.done(client.document["paths"][f"/{collection}"]["get"]["operationId"])["_embedded"][collection])
+    return first
 
 
 def call_the_rest(client, directory, empty=frozenset()):
@@ -116,15 +115,17 @@ def sell_at_the_counter(client):
 def sell_online(client, shop):
     order = client.done("postOrders", basket(paymentMethod="Provider"), **WAIT)
     shop.sandbox.pay(order["paymentUrl"])
-    shop.wait_for(f"/orders/{order['id']}", status="Ordered")
+    shop.expect(f"/orders/{order['id']}", status="Ordered")
     client.done("postCheckoutsByIdRefund", {"amount": 100}, id=order["id"], **WAIT)
     shop.refund_in_dashboard(order["id"], 200)
     shop.sandbox.post("/sandbox/payouts", json={"provider": "stripe", "missing": 50})
     client.done("postReconciliations", {}, **WAIT)
+    shop.barrier()
     for collection, name in (("checkouts", "postCheckoutsByIdResolve"), ("accountMovements", "postAccountMovementsByIdResolve")):
         item = first_row(client, "openItems", lambda item: item["collection"] == collection)
         client.done(name, {"kind": item["kind"], "amount": item["amount"], "resolution": item["resolutions"][0]}, id=item["number"])
     shop.dispute(order["id"])  # stays open, so that /openItems has a row
+    shop.barrier()
     first_row(client, "openItems", lambda item: item["kind"] == "Dispute")
 
 

@@ -57,9 +57,9 @@ class Observed(Prometheus):
         assert self.everything.post("/hotel/actuator/contexts/room/stop", **manage).ok
 
 
-@pytest.fixture(scope="module")
-def observed(tmp_path_factory):
-    made = Observed(tmp_path_factory.mktemp("observed"))
+@contextlib.contextmanager
+def observing(directory):
+    made = Observed(directory)
     with contextlib.ExitStack() as ends:
         ends.callback(made.everything.start().kill9)
         ends.callback(made.cafe.start().kill9)
@@ -67,6 +67,12 @@ def observed(tmp_path_factory):
             ends.callback(cluster.end)
             cluster.start()
         ends.enter_context(made).break_something()
+        yield made
+
+
+@pytest.fixture(scope="module")
+def observed(tmp_path_factory):
+    with observing(tmp_path_factory.mktemp("observed")) as made:
         yield made
 
 
@@ -81,7 +87,7 @@ def test_every_panel_shows_what_a_live_node_measures_and_no_legend_twice(observe
         return not empty
 
     try:
-        wait_until(is_shown, 60, "something in each panel", pause_s=0.5)
+        wait_until(is_shown, "something in each panel", pause_s=0.5)
     finally:
         print("Empty:", *empty, sep="\n")
     for panel in panels:
@@ -92,20 +98,21 @@ def test_every_panel_shows_what_a_live_node_measures_and_no_legend_twice(observe
 
 def test_every_alert_asks_for_what_a_live_node_measures(observed):
     for name in sorted({name for rule in ALERTS for name in re.findall(r"\b(?:crema_\w+|up\b)", rule["expr"])}):
-        wait_until(lambda: observed.use() or observed.ask(f"count({name})"), 20, name)
+        observed.await_series(f"count({name})", observed.use)
 
 
 def test_an_alert_comes_where_a_message_failed(observed):
-    def firing():
-        return observed.ask('ALERTS{type="DeadLetters", alertstate="firing"}')
-
-    alert = wait_until(lambda: observed.use() or firing(), 60, "an alert", pause_s=0.5)[0]
+    alert = observed.await_series('ALERTS{type="DeadLetters", alertstate="firing"}', observed.use)[0]
     assert (alert["alertname"], alert["system"], alert["subject"]) == ("CremaCondition", "cafeteria", "drink")
     assert all(rule["health"] == "ok" for group in observed.get("rules")["groups"] for rule in group["rules"])
 
 
-def test_alerts_follow_what_happens_to_clusters(observed):
-    """The last test that uses the clusters. Shard 0 is on n1, n2 and n3, and led by n1; each further shard is shifted by one node."""
+@pytest.mark.timed
+def test_alerts_follow_what_happens_to_clusters(tmp_path, request):
+    """Shard 0 is on n1, n2 and n3, and led by n1; each further shard is shifted by one node."""
+    ends = contextlib.ExitStack()
+    request.addfinalizer(ends.close)
+    observed = ends.enter_context(observing(tmp_path))
     job, nodes = "crema-sharded", observed.sharded.nodes
     n1, phones, customers = nodes["n1"], {}, itertools.count()
 
@@ -113,12 +120,12 @@ def test_alerts_follow_what_happens_to_clusters(observed):
         return n1.post("/orders", json=order_body(phone))
 
     def strike(shard, *fault):
-        wait_until(lambda: run("fault", "add", *fault, "--shard", shard, "--url", n1.base, "--token", "a-token-for-tools").returncode == 0, 20, fault)
+        wait_until(lambda: run("fault", "add", *fault, "--shard", shard, "--url", n1.base, "--token", "a-token-for-tools").returncode == 0, fault)
 
     while len(phones) < 4:
         phone = f"010{next(customers):08}"
         phones[id_of(answered(lambda: order(phone)).headers["Location"]) % 4] = phone
-    wait_until(lambda: observed.ask('crema_cluster_leads{instance="n4", shard="3"} == 1'), 30, "n4 leads", pause_s=0.25)
+    observed.await_series('crema_cluster_leads{instance="n4", shard="3"} == 1')
     observed.await_alerts(job, [])
     observed.await_alerts("crema-plain", [])
     observed.plain.nodes["p2"].kill9()
@@ -126,18 +133,18 @@ def test_alerts_follow_what_happens_to_clusters(observed):
     strike(3, "order->payment", "--kind", "drop")
     # Only n4 has the circuit. n1, which forwards to it, sees only that requests fail.
     has_symptom = lambda: not order(phones[3]).ok and "requests" in n1.get("/actuator/health").json()["components"]
-    wait_until(lambda: has_symptom() and "RequestsFailing" not in n1.get("/actuator/prometheus").text, 60, "a symptom without a series")
+    wait_until(lambda: has_symptom() and "RequestsFailing" not in n1.get("/actuator/prometheus").text, "a symptom without a series")
     observed.await_alerts(job, ["The circuit of payment is open"], lambda: order(phones[3]))
 
     # n4 keeps running, but receives nothing. The next leader's circuit is closed.
     for name in ("n2", "n3", "n1"):
         strike(0, f"n4->{name}", "--kind", "cut", "--for", "10m")
         strike(0, f"{name}->n4", "--kind", "cut", "--for", "10m")
-    wait_until(lambda: [c["summary"] for c in n1.get("/actuator/conditions").json()["conditions"] if c["severity"] != "info"] == ["n4 does not answer"], 60, "one cause")
-    wait_until(lambda: not observed.ask('crema_cluster_leads{instance="n4"} == 1'), 30, "n4 gives up", pause_s=0.25)
+    wait_until(lambda: [c["summary"] for c in n1.get("/actuator/conditions").json()["conditions"] if c["severity"] != "info"] == ["n4 does not answer"], "one cause")
+    observed.await_series('absent(crema_cluster_leads{instance="n4"} == 1)')
     left = lambda: re.findall(r"^# TYPE (\w+) gauge", nodes["n4"].get("/actuator/prometheus").text, re.MULTILINE)
     wait_until(lambda: [name for name in left() if not re.match("crema_(backup|certificate|cluster|condition|disk|duty|http|feed)_", name)] == ["crema_damaged_values"],
-               what="the end of a leader's gauges")
+               "the end of a leader's gauges")
 
     for name in ("n3", "n4"):
         nodes[name].kill9()

@@ -1,6 +1,5 @@
 """A real OpenID provider: browser sign-in, and token validation, also after key rotation and during an outage."""
 
-import contextlib
 import hashlib
 import json
 import os
@@ -12,7 +11,7 @@ import pytest
 import requests
 
 from browser import Browser
-from crema import ANSWER_DEADLINE_S, Node, free_port, run, wait_until
+from crema import DEADLINE_S, Node, await_listener, free_port, run, wait_until
 from tools import HERE, TOOLS
 
 
@@ -24,11 +23,7 @@ class Provider:
     def start(self):
         self.process = subprocess.Popen(["node", HERE / "openid_provider.cjs", str(self.port)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                                         env={**os.environ, "NODE_PATH": str(TOOLS / "node_modules")})
-        wait_until(self.answers, 60, "the provider")
-
-    def answers(self):
-        with contextlib.suppress(requests.ConnectionError):
-            return requests.get(self.issuer + "/jwks", timeout=ANSWER_DEADLINE_S).ok
+        await_listener(self.port)
 
     def stop(self):
         if self.process is not None:
@@ -37,7 +32,7 @@ class Provider:
 
     def token(self, algorithm="ES256", audience="crema"):
         asked = {"grant_type": "client_credentials", "resource": f"urn:{algorithm}:{audience}"}
-        answer = requests.post(self.issuer + "/token", data=asked, auth=("till", "secret%20of%20the%20till"), timeout=ANSWER_DEADLINE_S)
+        answer = requests.post(self.issuer + "/token", data=asked, auth=("till", "secret%20of%20the%20till"), timeout=DEADLINE_S)
         assert answer.ok, answer.text
         return answer.json()["access_token"]
 
@@ -52,7 +47,7 @@ def only_provider():
 @pytest.fixture
 def provider(only_provider):
     """The running provider, restarted if the previous test stopped it."""
-    if not only_provider.answers():
+    if only_provider.process is None or only_provider.process.poll() is not None:
         only_provider.start()
     return only_provider
 
@@ -61,7 +56,7 @@ def test_the_tokens_of_a_real_provider_count(provider, make_node):
     node = make_node({"security.keysUrl": provider.issuer + "/jwks", "security.issuer": provider.issuer, "security.keysRefreshSeconds": 1})
 
     def ask(token):
-        return requests.get(node.base + "/drinks", headers={"Authorization": f"Bearer {token}"}, timeout=ANSWER_DEADLINE_S)
+        return requests.get(node.base + "/drinks", headers={"Authorization": f"Bearer {token}"}, timeout=DEADLINE_S)
     for algorithm in ("RS256", "PS256", "ES256", "EdDSA"):
         assert ask(provider.token(algorithm)).status_code == 200, algorithm
     other = ask(provider.token(audience="warehouse"))
@@ -72,7 +67,7 @@ def test_the_tokens_of_a_real_provider_count(provider, make_node):
     assert ask(old).status_code == 200
     provider.start()
     new = provider.token()
-    wait_until(lambda: ask(new).status_code == 200, 20, "the new keys")
+    wait_until(lambda: ask(new).status_code == 200, "the new keys")
     assert ask(old).status_code == 401
 
 
@@ -114,12 +109,14 @@ def test_somebody_signs_in_by_a_browser_and_out_again(serve):
     assert browser.request("DELETE", "/session").status_code == 204
     assert browser.cookie() is None and not browser.who()["signedIn"]
     for way in ({"Cookie": f"crema-session={token}"}, {"Authorization": f"Bearer {token}"}):
-        assert requests.get(node.base + "/drinks", headers=way, timeout=ANSWER_DEADLINE_S).status_code == 401
+        assert requests.get(node.base + "/drinks", headers=way, timeout=DEADLINE_S).status_code == 401
 
     logs = node.data / "logs"
-    audit = wait_until(lambda: len(found := [json.loads(line) for line in (logs / "audit.log").read_text().splitlines()]) >= 6 and found, what="the audit log")
-    assert [(line["method"], line["status"]) for line in audit if line["who"] == "kim" and "/session" in line["target"]] == [("GET", 302), ("DELETE", 204)]
     node.stop()  # flushes the log files
+    audit = [json.loads(line) for line in (logs / "audit.log").read_text().splitlines()]
+    assert len(audit) >= 6
+    sessions = [line for line in audit if line["who"] == "kim" and "/session" in line["target"]]
+    assert [(line["method"], line["status"]) for line in sessions] == [("GET", 302), ("DELETE", 204)]
     code = re.search("code=([^&]+)", back)[1]
     told = "".join(file.read_text() for file in logs.iterdir()) + node.output.read_text()
     assert "/session/callback?code=***" in told

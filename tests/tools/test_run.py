@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from crema import BINARY, REPOSITORY
+from crema import BINARY, DEADLINE_S, REPOSITORY
 
 # These stubs install, build and serve nothing. The program prints the settings that it would use.
 STANDS_IN = {"tools/require-free.sh": "", "tools/install-deps.sh": "", "tools/build.sh": "",
@@ -35,7 +35,7 @@ def setting_of(tmp_path):
         said = tmp_path / "said"  # not a pipe: the process that waits for readiness would hold it open
         with open(said, "wb") as out:
             subprocess.run(["bash", tmp_path / "run.sh", *arguments], cwd=tmp_path, env={**environment, "CREMA_HTTP__LISTEN": "127.0.0.1:1", **variables},
-                           stdout=out, check=True, timeout=20)
+                           stdout=out, check=True, timeout=DEADLINE_S)
         return next(s["value"] for s in json.loads(said.read_text(encoding="utf-8")) if s["name"] == name)
 
     return of
@@ -75,7 +75,8 @@ def test_the_start_command_launches_a_node_as_it_was_launched(tmp_path):
     shutil.copy(REPOSITORY / "run.sh", tmp_path)
 
     def launched_by(command):
-        subprocess.run(["bash", "-c", command], cwd=tmp_path, env={"PATH": "/usr/bin:/bin"}, stdout=subprocess.DEVNULL, check=True, timeout=30)
+        subprocess.run(["bash", "-c", command], cwd=tmp_path, env={"PATH": "/usr/bin:/bin"}, stdout=subprocess.DEVNULL, check=True,
+                       timeout=DEADLINE_S)
         return (tmp_path / "launched").read_text().splitlines()
 
     first = launched_by("./run.sh hotel --cluster 3 --data 'my data' --cluster-listen 127.0.0.1:2 --set 'cluster.name=a-b' --set 'alarm.prefix=a $b'")
@@ -96,6 +97,6 @@ def test_it_says_at_once_who_listens_in_its_place(arguments):
         except OSError:
             pytest.skip(f"port {port} is taken, by whom this test cannot know")
         other.listen()
-        told = subprocess.run([REPOSITORY / "run.sh", *arguments], capture_output=True, text=True, timeout=20)
+        told = subprocess.run([REPOSITORY / "run.sh", *arguments], capture_output=True, text=True, timeout=DEADLINE_S)
     assert told.returncode != 0 and told.stdout == ""
     assert f"127.0.0.1:{port}" in told.stderr and str(os.getpid()) in told.stderr and "Stop it" in told.stderr

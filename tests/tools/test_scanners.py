@@ -5,7 +5,7 @@ import xml.etree.ElementTree as xml
 
 import pytest
 
-from crema import run, wait_until
+from crema import await_log, run
 
 
 @pytest.fixture(scope="module")
@@ -19,7 +19,7 @@ def certificates(tmp_path_factory):
 def port(make_node, certificates):
     node = make_node({"http.certificateFile": certificates / "localhost.pem", "http.keyFile": certificates / "localhost-key.pem"}, started=False)
     node.launch()
-    wait_until(lambda: "serves" in node.output.read_text(), 20, "the door")
+    await_log(node, "serves")
     return str(node.port)
 
 

@@ -5,7 +5,7 @@ import threading
 
 import pytest
 
-from crema import all_events, nothing_under_way, place
+from crema import all_events, barrier, place
 from tools import HERE, TOOLS, run_tool
 
 
@@ -45,7 +45,7 @@ class CuttingProxy:
 def test_a_cut_stream_is_followed_on_without_loss(make_node, version, seen_as):
     node = make_node()
     place(node)
-    nothing_under_way(node)
+    barrier(node)
     offsets = [str(event["offset"]) for event in all_events(node)]
     proxy = CuttingProxy(node.port, version)
     followed = run_tool(TOOLS / "python" / "bin" / "python", HERE / "events.py", f"{proxy.base}/events", len(offsets))

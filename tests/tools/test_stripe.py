@@ -10,7 +10,7 @@ import pytest
 import requests
 
 from cafe import add_product, basket
-from crema import all_events, free_port, wait_until
+from crema import DEADLINE_S, all_events, await_listener, free_port, wait_until
 from paying_shop import PayingShop, quick
 from tools import HERE, TOOLS, run_tool
 
@@ -26,17 +26,11 @@ def stripe_mock(tmp_path):
     """The URL of stripe-mock. It is built as a dependency, because `go install` would need Go 1.22."""
     (tmp_path / "go.mod").write_text(f"module mock\n\ngo 1.19\n\nrequire {STRIPE_MOCK} v0.203.0\n")
     run_tool("go", "build", "-mod=mod", "-buildvcs=false", "-o", "mock", STRIPE_MOCK, cwd=tmp_path, env={**os.environ, "CGO_ENABLED": "0"})
-    address = f"127.0.0.1:{free_port()}"
-
-    def answers():
-        try:
-            return requests.get(f"http://{address}", timeout=20).status_code
-        except requests.ConnectionError:
-            return False
-
+    port = free_port()
+    address = f"127.0.0.1:{port}"
     with subprocess.Popen([tmp_path / "mock", "-http-addr", address, "-https-addr", "127.0.0.1:0"], stdout=subprocess.DEVNULL) as process:
         try:
-            wait_until(answers, 60, "stripe-mock answers")
+            await_listener(port)
             yield f"http://{address}"
         finally:
             process.kill()
@@ -52,13 +46,13 @@ def test_stripe_mock_accepts_every_kind_of_request_that_crema_sends(paying_node,
     sandbox.faults(dropWebhooks=1)  # so that Crema fetches the session
     paid = shop.paid_order()
     assert shop.refund(paid, amount=100).ok
-    shop.wait_for(f"/checkouts/{paid}", refunded=100)
+    shop.expect(f"/checkouts/{paid}", refunded=100)
 
     # A stored 500 makes Crema open a new session, and look a refund up.
     sandbox.faults(store500=1)
     shop.void(paid)
     assert shop.node.post("/orders", json=basket(add_product(shop.node, "커피 & 차=100%"))).ok
-    wait_until(lambda: len({kind_of(request) for request in sandbox.requests() if request["status"] == 500}) == 2, 30, "both errors")
+    wait_until(lambda: len({kind_of(request) for request in sandbox.requests() if request["status"] == 500}) == 2, "both errors")
     sandbox.faults()
     shop.cancel(paid + 1)
 
@@ -69,8 +63,8 @@ def test_stripe_mock_accepts_every_kind_of_request_that_crema_sends(paying_node,
     sandbox.post("/sandbox/payouts", json={"provider": "stripe"})
     shop.dispute(paid)
     shop.reconcile()
-    shop.wait_for(f"/checkouts/{shop.resolve('UnmatchedPayment', 'Refund')['number']}", refundStatus="Succeeded")
-    wait_until(lambda: any("payout=" in request["query"] for request in sandbox.requests()), what="the list of the payout's parts")
+    shop.expect(f"/checkouts/{shop.resolve('UnmatchedPayment', 'Refund')['number']}", refundStatus="Succeeded")
+    assert any("payout=" in request["query"] for request in sandbox.requests())
 
     sent = sandbox.requests()
     assert set(map(kind_of, sent)) == {"POST /v1/checkout/sessions", "GET /v1/checkout/sessions/ID",
@@ -80,7 +74,8 @@ def test_stripe_mock_accepts_every_kind_of_request_that_crema_sends(paying_node,
 
     def replay(request, more=""):
         return requests.request(request["method"], f"{stripe_mock}{request['path']}?{request['query']}", data=(request["body"] + more).encode(),
-                                headers={name: values[0] for name, values in request["headers"].items() if name != "Content-Length"}, timeout=20)
+                                headers={name: values[0] for name, values in request["headers"].items() if name != "Content-Length"},
+                                timeout=DEADLINE_S)
 
     for request in sent:
         answer = replay(request)
@@ -111,4 +106,4 @@ def test_crema_accepts_what_the_sdk_signed_and_refuses_it_altered(paying_node, s
     assert post(body, None) == 400
     assert len(all_events(shop.node)) == recorded
     assert post(body, signature) == 200
-    shop.wait_for(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{number}", status="Ordered")

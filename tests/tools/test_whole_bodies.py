@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from crema import wait_until
+from crema import barrier
 from samples import SYSTEMS_AND_CAFE
 from tools import run_node
 
@@ -24,8 +24,7 @@ def commands(sample):
 
 def test_ketting_changes_what_it_has_read(sample):
     node, changes = sample.node, SYSTEMS_AND_CAFE[sample.node.system].changes
-    for _, path, _ in changes:
-        wait_until(lambda: node.get(path).ok, what=path)
+    barrier(node)
     run_node("write_back.cjs", node.base + "/", json.dumps(changes), *sample.unused)
 
 

@@ -5,7 +5,7 @@ import re
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import inject, nothing_under_way, place
+from crema import barrier, inject, place
 from test_console_state import box, condition
 
 FAULTS = {"faults.enabled": "true"}
@@ -14,7 +14,7 @@ FAULTS = {"faults.enabled": "true"}
 def test_an_actor_opens_to_its_state_and_its_trace(make_node, visit, phone):
     node = make_node()
     order = place(node, phone)
-    nothing_under_way(node)
+    barrier(node)
     page = visit(node, "console?context=drink")
     actors = box(page, "Actors")
     expect(actors).to_contain_text("No actor is busy.")

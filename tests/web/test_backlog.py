@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from chromium import PHONE, enter_management_token
 from cluster import an_order_in_each_shard, leader_of_three_shards
-from crema import dead_letters, drink_of, inject, place, total, wait_until
+from crema import barrier, dead_letters, drink_of, inject, place, total
 from losses import lost_payments, open_items
 from pending_order import SETTINGS as PATIENT
 from pending_order import pending_order
@@ -23,7 +23,8 @@ def open_as_manager(visit, node, path, **options):
 def with_dead_letters(node, phone, count=3):
     inject(node, target="drink", kind="throw")
     orders = [place(node, phone) for _ in range(count)]
-    wait_until(lambda: len(dead_letters(node)) == count, 30, "the dead letters")
+    barrier(node)
+    assert len(dead_letters(node)) == count
     assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200
     return orders
 
@@ -72,7 +73,7 @@ def test_dead_letters_are_sent_again_or_dropped(make_node, visit, phone):
     page.get_by_role("button", name="Confirm (2)").click()
     expect(page.get_by_text("Nothing is stuck")).to_be_visible()
     assert dead_letters(node) == []
-    wait_until(lambda: total(node, "drinks") >= 2, what="the drinks")
+    barrier(node)
     assert len([order_id for order_id in orders if node.get(f"/drinks/{order_id}").status_code == 200]) == 2
 
 
@@ -82,13 +83,15 @@ def test_dead_letters_of_several_shards_are_sent_again(tmp_path, visit):
             assert node.post(f"/actuator/faults?shard={shard}", json={"target": "drink", "kind": "throw"}, headers=node.as_manager).status_code == 201
         an_order_in_each_shard(node)
         count = total(node, "orders")
-        wait_until(lambda: len(dead_letters(node)) == count, 30, "the dead letters")
+        barrier(node)
+        assert len(dead_letters(node)) == count
         assert node.delete("/actuator/faults", headers=node.as_manager).status_code == 200
         page = open_as_manager(visit, node, "console?system")
         page.get_by_role("button", name="Send again…").click()
         page.get_by_role("button", name=f"Confirm ({count})").click()
         expect(page.get_by_text("Nothing is stuck")).to_be_visible()
-        wait_until(lambda: total(node, "drinks") == count, what="all drinks")
+        barrier(node)
+        assert total(node, "drinks") == count
 
 
 def test_open_items_are_written_off_with_a_reason(tmp_path, visit, check_accessibility):

@@ -3,8 +3,8 @@
 import re
 
 import pytest
-from chromium import DESK, PHONE, expect_transient
-from crema import drink_of, embedded, id_of, place, set_status, wait_until
+from chromium import DESK, PHONE, expect_change, expect_transient
+from crema import barrier, drink_of, embedded, id_of, place, set_status
 from people import enter
 from playwright.sync_api import expect
 from test_breakfast_pages import BY_HAND, join, order, supply
@@ -98,15 +98,18 @@ def test_the_riders_board_loses_no_delivery(make_node, visit, touch):
     node = make_node(BY_HAND, system="breakfast")
     customer, catalog = join(node), supply(node, "Toast", stock=MANY)
     orders = [order(node, catalog, customer) for _ in range(MANY)]
-    wait_until(lambda: node.get("/deliveries").json()["page"]["totalElements"] == MANY, what="all deliveries")
+    barrier(node)
+    assert node.get("/deliveries").json()["page"]["totalElements"] == MANY
     page = touch(node, "delivery")
     first = page.get_by_role("button", name=re.compile(rf"^Order {orders[0]} "))
     expect(first).to_contain_text("Toast × 1")
     expect(page.get_by_role("button", name=f"To send {MANY}")).to_be_visible()
-    first.tap()
+    with expect_change(page):
+        first.tap()
     page.get_by_role("button", name=re.compile("^On .* way")).tap()
-    put_back(page).tap()
-    wait_until(lambda: node.get(f"/deliveries/{orders[0]}").json()["status"] == "Ordered", what="it waits again")
+    with expect_change(page):
+        put_back(page).tap()
+    assert node.get(f"/deliveries/{orders[0]}").json()["status"] == "Ordered"
 
 
 def test_a_double_tap_does_not_answer_the_question_that_it_brings(make_node, touch):

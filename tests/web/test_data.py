@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import drink_of, nothing_under_way, order_body, place, wait_until
+from crema import barrier, drink_of, order_body, place, wait_until
 from resources import create
 from wrk import wrk
 
@@ -136,7 +136,7 @@ def test_filters_and_sorting_make_the_list_its_file_and_its_link(make_node, visi
 def test_a_long_list_scrolls_to_its_end_and_stays_up_to_date(make_node, visit, tmp_path, phone):
     node = make_node()
     wrk(tmp_path, node.base + "/orders", order_body(), 3)
-    nothing_under_way(node)
+    barrier(node)
     last = place(node, phone)  # rejected orders may have left gaps in the numbers
     page = visit(node, "console/data/orders")
     newest = page.get_by_role("link", name=str(last), exact=True)
@@ -152,7 +152,7 @@ def test_a_long_list_scrolls_to_its_end_and_stays_up_to_date(make_node, visit, t
         last = place(node, phone)
         return notice.is_visible()
 
-    wait_until(notices_an_order, 30, "the notice of new rows", pause_s=0.5)
+    wait_until(notices_an_order, "the notice of new rows", pause_s=0.5)
     notice.click()
     expect(page.get_by_role("link", name=str(last), exact=True)).to_be_visible()
     node.kill9()

@@ -3,9 +3,8 @@
 import pytest
 from playwright.sync_api import expect
 
-from chromium import PHONE
+from chromium import PHONE, expect_change
 from cluster import leader_of_three_shards
-from crema import wait_until
 from test_backlog import open_as_manager
 
 SETTINGS = {"faults.enabled": "true", "http.managementToken": "drill"}
@@ -60,8 +59,9 @@ def test_a_fault_is_injected_in_one_of_several_shards_and_healed_there(tmp_path,
             page.get_by_label("Shard", exact=True).select_option(shard)
             page.get_by_role("button", name="Start this fault").click()
             expect(page.get_by_role("cell", name=f"in shard {shard}")).to_be_visible()
-        page.get_by_role("row", name="in shard 2").get_by_role("button", name="Clear").click()
-        wait_until(lambda: [(fault["id"], fault["shard"]) for fault in faults(node)] == [(1, 1)], what="only the other one is left")
+        with expect_change(page):
+            page.get_by_role("row", name="in shard 2").get_by_role("button", name="Clear").click()
+        assert [(fault["id"], fault["shard"]) for fault in faults(node)] == [(1, 1)]
         page.get_by_role("button", name="Clear all").click()
         expect(page.get_by_text("No faults are injected.")).to_be_visible()
         page.get_by_role("radio", name="slow-disk").check()

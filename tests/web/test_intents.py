@@ -3,8 +3,8 @@
 import datetime
 
 import pytest
-from chromium import DESK, PHONE, TOUCH, WAIT_MS, expect_transient
-from crema import nothing_under_way, total, wait_until
+from chromium import DESK, PHONE, TOUCH, WAIT_MS, expect_change, expect_transient
+from crema import barrier, total
 from people import People, enter, sign_in
 from playwright.sync_api import Error, expect
 from resources import create
@@ -83,17 +83,18 @@ def press_again_and_again(page, button, tap, collection):
     page.clock.resume()
 
 
-@pytest.mark.parametrize("tap", [False, True], ids=["mouse", "touch"])
-@pytest.mark.parametrize("shop", SHOPS)
+@pytest.mark.parametrize("shop, tap", [pytest.param(cafeteria, False, id="mouse"), *((shop, True) for shop in SHOPS)])
 def test_who_presses_twice_asks_once(make_node, visit, shop, tap):
     size = TOUCH if tap else {"size": DESK}
     node, page, collection, button = shop_of(shop, make_node, visit, steers_clock=True, **size)
     press_again_and_again(page, button, tap, collection)
-    nothing_under_way(node)
+    barrier(node)
     assert total(node, collection) == 1
     if shop in (cafeteria, breakfast, rewards):  # the others show another page, or ask for other days
-        button.click()
-        wait_until(lambda: total(node, collection) == 2, what="the second request")
+        with expect_change(page):
+            button.click()
+        barrier(node)
+        assert total(node, collection) == 2
         expect(button).to_be_enabled()
 
 

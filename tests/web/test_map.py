@@ -42,11 +42,11 @@ def test_a_killed_microservice_turns_red_and_its_queue_grows(tmp_path, visit, ch
             place(system.gateway)
             return re.search(r"asks to payment (?!0/)\d", order.text_content()) and re.search(
                 r"messages to drink (?!0/)\d", payment.text_content())
-        wait_until(shows_rates, 30, "the rates of asks and messages")
+        wait_until(shows_rates, "the rates of asks and messages")
         expect(drink).to_contain_text(re.compile(r"(?<!\d)(?!10 )[\d,]+ waiting"))
         check_accessibility(page)
         page.set_viewport_size(PHONE)
-        wait_until(lambda: page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"], what="a map as wide as a phone")
+        wait_until(lambda: page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"], "a map as wide as a phone")
 
         system.nodes["drink"].launch()
         expect(drink).not_to_contain_text(re.compile("unavailable|waiting"))
@@ -57,4 +57,4 @@ def test_a_killed_microservice_turns_red_and_its_queue_grows(tmp_path, visit, ch
         def shows_circuit():
             assert not system.gateway.post("/orders", json=order_body()).ok
             return "asks to payment circuit open" in order.text_content()
-        wait_until(shows_circuit, 30, "the open circuit")
+        wait_until(shows_circuit, "the open circuit")

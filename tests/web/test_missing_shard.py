@@ -1,8 +1,9 @@
 """While a shard has no majority or a microservice is down, the API and the pages serve the other data, and name what is missing."""
 
-from chromium import PHONE
+import pytest
+from chromium import PHONE, expect_change
 from cluster import Cluster, an_order_in_each_shard, answered
-from crema import drink_of, embedded, id_of, place, run, wait_until
+from crema import drink_of, embedded, id_of, place, run
 from microservices import Microservices
 from playwright.sync_api import expect
 
@@ -28,15 +29,17 @@ def test_the_other_shards_are_listed_and_their_drinks_are_served(tmp_path, visit
         page = visit(node, "barista")
         notice = page.get_by_text("This page is incomplete. Unavailable: shard 0.")
         expect(notice).to_be_visible()
-        page.get_by_role("button", name="Start").first.click()
-        wait_until(lambda: embedded(node.get("/drinks/search/findByStatus?status=Receipted", headers=partial), "drinks"))
+        with expect_change(page):
+            page.get_by_role("button", name="Start").first.click()
+        assert embedded(node.get("/drinks/search/findByStatus?status=Receipted", headers=partial), "drinks")
         events = node.get("/events?type=Receipted", headers=partial)
         assert events.headers["Crema-Missing-Shards"] == "0" and events.text.count('"eventType":"Receipted"') == 1
         lost.launch()
-        expect(page.get_by_text(f"#{drinks[0]},")).to_be_visible(timeout=60_000)
+        expect(page.get_by_text(f"#{drinks[0]},")).to_be_visible()
         expect(notice).to_be_hidden()
 
 
+@pytest.mark.timed
 def test_the_board_is_live_without_another_microservice_and_warns_only_without_its_own(tmp_path, visit):
     with Microservices(tmp_path, groups=[["order", "payment", "sale"]]).start() as system:
         door = system.gateway
@@ -53,7 +56,7 @@ def test_the_board_is_live_without_another_microservice_and_warns_only_without_i
         assert warning.count() == 0
 
         system.nodes["drink"].kill9()
-        expect(warning).to_contain_text("This page is incomplete. Unavailable: drink.", timeout=10_000)
+        expect(warning).to_contain_text("This page is incomplete. Unavailable: drink.")
         menu = board.get_by_role("button", name="Pages").bounding_box()
         assert warning.bounding_box()["y"] >= menu["y"] + menu["height"]
         number = place(door)

@@ -5,6 +5,7 @@ import contextlib
 import json
 import signal
 
+import pytest
 from chromium import expect
 from collector import Collector
 from crema import order_body, place, run, wait_until
@@ -25,7 +26,7 @@ def agreed_conditions(system, summaries):
     def are_the_same():
         first, *others = map(conditions_at, system.running())
         return [c["summary"] for c in first] == summaries and all(other == first for other in others) and [first]
-    return wait_until(are_the_same, 60, f"{summaries} at every node", pause_s=0.25)[0]
+    return wait_until(are_the_same, f"{summaries} at every node", pause_s=0.25)[0]
 
 
 def services_of(collector, answer):
@@ -35,6 +36,7 @@ def services_of(collector, answer):
     return {span["service"] for span in spans}, any(span.get("status", {}).get("code") == 2 for span in spans)
 
 
+@pytest.mark.timed
 def test_each_process_is_killed_in_turn(tmp_path, visit):
     with contextlib.ExitStack() as ends:
         collector = ends.enter_context(contextlib.closing(Collector([200])))
@@ -63,7 +65,7 @@ def test_each_process_is_killed_in_turn(tmp_path, visit):
             if name == "drink":
                 assert agreed_conditions(system, [summary])[0]["waiting"]["messages"] == 1
                 assert run("outbox", "--url", door.base).stdout.startswith("drink is down")
-                wait_until(lambda: door.get("/actuator/history?last=1").json()["series"]["queue"] == [1], what="the message in the chart")
+                wait_until(lambda: door.get("/actuator/history?last=1").json()["series"]["queue"] == [1], "the message in the chart")
             prometheus.await_alerts("crema", [summary])
             expect(console.get_by_text(summary).first).to_be_visible()
             if name == "drink":
@@ -72,7 +74,7 @@ def test_each_process_is_killed_in_turn(tmp_path, visit):
                 expect(board.get_by_text(f"#{first if is_refused else answer.headers['Location'].rsplit('/', 1)[1]},")).to_be_visible()
                 assert board.locator(".lost").count() == 0
             if is_refused:
-                wait_until(lambda: (found := services_of(collector, answer))[1] and name not in found[0], what="the failed spans")
+                wait_until(lambda: (found := services_of(collector, answer))[1] and name not in found[0], "the failed spans")
 
             victim.start()
             agreed_conditions(system, [])
@@ -80,7 +82,7 @@ def test_each_process_is_killed_in_turn(tmp_path, visit):
             expect(console.get_by_text(summary)).to_have_count(0)
             expect(board.locator(".lost")).to_have_count(0)
             if not is_refused:  # the trace goes on in the process that is back
-                wait_until(lambda: services_of(collector, answer)[0] == system.nodes.keys() - ({name} & {"gateway"}), what="all spans")
+                wait_until(lambda: services_of(collector, answer)[0] == system.nodes.keys() - ({name} & {"gateway"}), "all spans")
             board.close()
             console.close()
 

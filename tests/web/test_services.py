@@ -5,8 +5,8 @@ import json
 from playwright.sync_api import expect
 
 from cafe import open_cafe
-from chromium import PHONE
-from crema import wait_until
+from chromium import PHONE, expect_change
+from crema import barrier
 
 SLOW_RETRIES = {"stripe.retryMinMs": 60000, "stripe.retryMaxMs": 60000}
 
@@ -24,15 +24,16 @@ def test_failing_calls_are_resolved_and_retried(paying_node, sandbox, visit, che
     assert page.evaluate("document.documentElement.scrollWidth") <= PHONE["width"]
     page.get_by_label("HTTP status").fill("400")
     page.get_by_label("Body of the response").fill(json.dumps({"error": {"type": "invalid_request_error", "message": "No."}}))
-    page.get_by_role("button", name="Resolve with this response").click()
-    wait_until(lambda: node.get(first).json().get("paymentFailure"), what="the result")
+    with expect_change(page):
+        page.get_by_role("button", name="Resolve with this response").click()
 
     sandbox.faults()
     retry = page.get_by_role("button", name="Retry", exact=True)
     expect(retry).to_have_count(1)  # the page drops the resolved call with its next poll
     retry.click()
     expect(page.get_by_text("Nothing is stuck.")).to_be_visible()
-    wait_until(lambda: node.get(second).json().get("paymentUrl"), what="the payment page")
+    barrier(node)
+    assert node.get(first).json().get("paymentFailure") and node.get(second).json().get("paymentUrl")
 
     page = visit(node, "console/trace/order/" + second.rsplit("/", 1)[1])
     page.get_by_role("link", name="stripe", exact=True).first.click()

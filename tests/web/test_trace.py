@@ -4,12 +4,12 @@ import pytest
 from playwright.sync_api import expect
 
 from chromium import PHONE
-from crema import nothing_under_way, order_body, place, set_status
+from crema import barrier, order_body, place, set_status
 
 
 def test_from_a_phone_number_to_an_event(node, visit, phone):
     order_id = place(node, phone)
-    nothing_under_way(node)
+    barrier(node)
     page = visit(node, "console/trace")
     page.get_by_role("searchbox").fill(phone)
     page.get_by_role("button", name="Find").click()
@@ -40,9 +40,9 @@ def test_the_recent_requests_leave_out_those_of_the_console(make_node, visit):
 
 def test_a_trace_id_leads_to_its_conversation_alone(node, visit, phone):
     order_id = place(node, phone)
-    nothing_under_way(node)
+    barrier(node)
     trace_id = set_status(node, f"/orders/{order_id}", "OrderCanceled").headers["traceparent"].split("-")[1]
-    nothing_under_way(node)
+    barrier(node)
     page = visit(node, f"console/trace/{trace_id}")
     expect(page.get_by_role("heading", name="OrderCanceled")).to_be_visible()
     expect(page.get_by_role("heading", name="Ordered", exact=True)).to_have_count(0)
@@ -69,7 +69,7 @@ def test_it_marks_what_went_wrong(make_node, visit, check_accessibility):
         assert node.post("/actuator/faults", json={"target": target, "kind": kind, "count": 2}, headers=node.as_manager).status_code == 201
     place(node)
     refused = node.post("/orders", json=order_body()).json()
-    nothing_under_way(node)
+    barrier(node)
     page = visit(node, "console/trace/order/1")
     expect(page.get_by_role("row").filter(has=page.get_by_role("link", name="drink/1"))).to_contain_text("crashed 2 ×")
     check_accessibility(page)
@@ -94,7 +94,7 @@ def test_what_is_not_there_is_said(node, visit):
 @pytest.mark.parametrize("colours", ["light", "dark"])
 def test_it_can_be_used_by_everybody(node, visit, phone, colours, check_accessibility):
     order_id = place(node, phone)
-    nothing_under_way(node)
+    barrier(node)
     for path in ("console/trace", f"console/trace/order/{order_id}?step=0"):
         page = visit(node, path, colours=colours, size=PHONE)
         expect(page.get_by_text("status=201" if "order" in path else "POST /orders").first).to_be_visible()

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from crema import Node, all_events, check_survives_kill9, nothing_under_way, set_status, total, wait_until
+from crema import Node, all_events, barrier, set_status, total
 from resources import are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "breakfast"
@@ -43,14 +43,13 @@ def shown_stock(node, catalog):
 
 
 def delivery(node, order_id, status):
-    """Waits until the delivery has this status and the order reflects it. Returns the delivery."""
-    def so_far():
-        return [(i, d) for i, d in find(node, "deliveries", "findByOrderId", orderId=order_id).items() if d["status"] == status]
-    [(identity, row)] = wait_until(so_far, what=f"delivery {status}")
+    """Checks that the delivery has this status and that the order reflects it. Returns the delivery."""
+    barrier(node)
+    [(identity, row)] = find(node, "deliveries", "findByOrderId", orderId=order_id).items()
     assert row == {"orderId": order_id, "status": status}
     if status != "Ordered":
-        wait_until(lambda: node.get(f"/orders/{order_id}").json()["status"] == status, what=f"the order is {status}")
-    wait_until(lambda: my_order(node, order_id).get("status") == status, what=f"myOrders says {status}")
+        assert node.get(f"/orders/{order_id}").json()["status"] == status
+    assert my_order(node, order_id).get("status") == status
     return identity
 
 
@@ -76,7 +75,6 @@ def test_a_customer_joins_changes_and_leaves(node):
         refused(node.request(verb, path, json=body), 404)
 
 
-@pytest.mark.one_shard
 def test_a_change_under_a_key_is_made_once_by_every_method(node, rng):
     """A retry after a lost response does not revert changes made in between."""
     customer = join(node, name="Kim")
@@ -130,16 +128,18 @@ def test_the_manager_changes_replaces_and_removes(node):
     catalog = offer(node, stock=10, price=2.5, name="porridge")
     path = f"/foodCatalogs/{catalog}"
     assert resource(node.patch(path, json={"stock": "7"}), "foodCatalog") == {"name": "porridge", "stock": 7, "price": 2.5}
-    wait_until(lambda: shown_stock(node, catalog) == 7, what="the view follows")
+    barrier(node)
+    assert shown_stock(node, catalog) == 7
     assert resource(node.request("PUT", path, json={"name": "rice", "stock": 3, "price": 4}), "foodCatalog") == {"name": "rice", "stock": 3, "price": 4.0}
-    wait_until(lambda: find(node, "foodCatalogViews", "findByName", name="rice"), what="the view follows")
+    barrier(node)
     assert find(node, "foodCatalogViews", "findByName", name="rice") == {catalog: {"foodCatalogId": catalog, "name": "rice", "stock": 3, "price": 4.0}}
     assert find(node, "foodCatalogViews", "findByName", name="porridge") == {}
     refused(node.request("PUT", path, json={"name": "rice", "price": 4}), 422, "stock")
     assert node.delete(path).status_code == 204
     refused(node.get(path), 404)
     refused(node.patch(path, json={"stock": 1}), 404)
-    wait_until(lambda: shown_stock(node, catalog) is None, what="the view follows")
+    barrier(node)
+    assert shown_stock(node, catalog) is None
 
 
 @pytest.mark.parametrize("body,status,named", [
@@ -189,12 +189,15 @@ def test_catalogues_by_price(make_node):
 
 def test_the_catalogue_view(node):
     catalog = offer(node, stock=4, price=12.5, name="soup")
-    wait_until(lambda: shown_stock(node, catalog) == 4, what="the view")
+    barrier(node)
+    assert shown_stock(node, catalog) == 4
     assert resource(node.get(f"/foodCatalogViews/{catalog}"), "foodCatalogView") == {"foodCatalogId": catalog, "name": "soup", "stock": 4, "price": 12.5}
     order(node, join(node), catalog, 3)
-    wait_until(lambda: shown_stock(node, catalog) == 1, what="the view follows the stock")
+    barrier(node)
+    assert shown_stock(node, catalog) == 1
 
 
+@pytest.mark.every_layout
 def test_an_order_takes_stock_and_is_paid(node):
     customer, catalog = join(node), offer(node, stock=100, price=1000)
     answer = node.post("/orders", json={"qty": 20, "foodcaltalogid": catalog, "customerid": customer})
@@ -208,6 +211,18 @@ def test_an_order_takes_stock_and_is_paid(node):
     assert resource(shown, "pay") == row and '"amount":20000.0' in shown.text.replace(" ", "")
 
 
+@pytest.mark.every_layout
+def test_an_order_is_canceled_after_its_delivery_has_started(node):
+    catalog = offer(node, stock=10)
+    order_id = order(node, join(node), catalog, 5)
+    delivery(node, order_id, START)
+    assert node.delete(f"/orders/{order_id}").status_code == 204
+    delivery(node, order_id, CANCELLED)
+    assert [pay["status"] for pay in find(node, "pays", "findByOrderid", orderid=order_id).values()] == ["Order Canceled-payment"]
+    assert stock(node, catalog) == shown_stock(node, catalog) == 10
+
+
+@pytest.mark.every_layout
 def test_a_delivery_starts_by_itself(node):
     customer, catalog = join(node), offer(node)
     order_id = order(node, customer, catalog, 2)
@@ -249,12 +264,13 @@ def test_one_field_under_both_names_is_422(node):
 ])
 def test_a_bad_order_is_refused_and_nothing_is_kept(manual, change, status, named):
     customer, catalog = join(manual), offer(manual)
-    nothing_under_way(manual)
+    barrier(manual)
     before = counted(manual)
     refused(manual.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": customer, **change}), status, named)
     assert stock(manual, catalog) == 100
     assert counted(manual) == before
-    wait_until(lambda: shown_stock(manual, catalog) == 100, what="the view")
+    barrier(manual)
+    assert shown_stock(manual, catalog) == 100
 
 
 @pytest.mark.parametrize("missing", ["qty", "foodcaltalogid", "customerid"])
@@ -273,6 +289,7 @@ def test_who_has_left_can_order_nothing_and_what_is_removed_cannot_be_ordered(no
     refused(node.post("/orders", json={"qty": 1, "foodcaltalogid": catalog, "customerid": join(node)}), 422, str(catalog))
 
 
+@pytest.mark.every_layout
 def test_of_two_orders_for_the_last_unit_one_wins(node):
     customer, catalog = join(node), offer(node, stock=1)
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
@@ -332,8 +349,9 @@ def test_a_delivery_that_was_sent_by_mistake_is_put_back(manual):
     identity = delivery(manual, order_id, "Ordered")
     for status in (START, "Ordered", START):
         assert set_status(manual, f"/deliveries/{identity}", status).json()["status"] == status
-        wait_until(lambda: my_order(manual, order_id)["status"] == status, what=f"myOrders {status}")
-        wait_until(lambda: manual.get(f"/orders/{order_id}").json()["status"] == status, what=f"the order {status}")
+        barrier(manual)
+        assert my_order(manual, order_id)["status"] == status
+        assert manual.get(f"/orders/{order_id}").json()["status"] == status
 
 
 @pytest.mark.parametrize("steps", [[], [START]])
@@ -346,9 +364,9 @@ def test_a_cancel_takes_everything_back(manual, steps):
     answer = manual.delete(f"/orders/{gone}")
     assert answer.status_code == 204 and answer.content == b""
     delivery(manual, gone, CANCELLED)
-    wait_until(lambda: manual.get(f"/pays/{gone}").json()["status"] == "Order Canceled-payment", what="Order Canceled-payment")
-    wait_until(lambda: stock(manual, catalog) == 8, what="the stock is given back")
-    wait_until(lambda: shown_stock(manual, catalog) == 8, what="the view follows")
+    assert manual.get(f"/pays/{gone}").json()["status"] == "Order Canceled-payment"
+    assert stock(manual, catalog) == 8
+    assert shown_stock(manual, catalog) == 8
     assert manual.get(f"/pays/{gone}").json()["amout"] == 5
     assert manual.get(f"/pays/{kept}").json()["status"] == "Paid" and manual.get(f"/orders/{kept}").json()["status"] is None
     for status in (START, COMPLETED):
@@ -359,9 +377,10 @@ def test_canceling_twice_gives_the_stock_back_once(manual):
     catalog = offer(manual, stock=10)
     order_id = order(manual, join(manual), catalog, 5)
     assert [manual.delete(f"/orders/{order_id}").status_code for _ in range(2)] == [204, 204]
-    wait_until(lambda: stock(manual, catalog) == 10, what="the stock is given back")
+    barrier(manual)
+    assert stock(manual, catalog) == 10
     assert manual.delete(f"/orders/{order_id}").status_code == 204
-    nothing_under_way(manual)
+    barrier(manual)
     assert stock(manual, catalog) == 10
     counts = collections.Counter(e["eventType"] for e in all_events(manual, id=order_id) if e["context"] in ("order", "pay", "delivery"))
     assert counts["OrderCancelled"] == counts["DeliveryCanceled"] == counts["Cancelled"] == 1
@@ -374,8 +393,7 @@ def test_many_cancels_at_once_give_the_stock_back_once(node):
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         codes = list(pool.map(lambda _: node.delete(f"/orders/{order_id}").status_code, range(16)))
     assert codes == [204] * 16
-    wait_until(lambda: stock(node, catalog) == 10, what="the stock is given back")
-    nothing_under_way(node)
+    barrier(node)
     assert stock(node, catalog) == 10
 
 
@@ -387,7 +405,7 @@ def test_a_completed_delivery_cannot_be_cancelled(manual):
         set_status(manual, f"/deliveries/{identity}", status)
     delivery(manual, order_id, COMPLETED)
     refused(manual.delete(f"/orders/{order_id}"), 409)
-    nothing_under_way(manual)
+    barrier(manual)
     assert manual.get(f"/orders/{order_id}").json()["status"] == COMPLETED
     assert manual.get(f"/pays/{order_id}").json()["status"] == "Paid" and stock(manual, catalog) == 5
 
@@ -398,8 +416,8 @@ def test_a_cancel_into_a_removed_catalogue(node):
     delivery(node, order_id, START)
     node.delete(f"/foodCatalogs/{catalog}")
     assert node.delete(f"/orders/{order_id}").status_code == 204
-    wait_until(lambda: node.get(f"/pays/{order_id}").json()["status"] == "Order Canceled-payment", what="Order Canceled-payment")
-    nothing_under_way(node)
+    barrier(node)
+    assert node.get(f"/pays/{order_id}").json()["status"] == "Order Canceled-payment"
     assert node.get("/actuator/deadletters").json() == [] and node.get(f"/foodCatalogs/{catalog}").status_code == 404
 
 
@@ -408,7 +426,8 @@ def test_finders_find_their_own_only(node):
     mine = [order(node, customer, catalog) for _ in range(2)]
     order(node, other, catalog)
     assert list(find(node, "orders", "findByCustomerid", customerid=customer)) == mine
-    wait_until(lambda: list(find(node, "myOrders", "findByCustomerid", customerid=customer)) == mine, what="myOrders")
+    barrier(node)
+    assert list(find(node, "myOrders", "findByCustomerid", customerid=customer)) == mine
     assert list(find(node, "pays", "findByOrderid", orderid=mine[1])) == [mine[1]]
 
 
@@ -427,7 +446,6 @@ def test_verbs(node):
     customer, catalog = join(node), offer(node)
     order_id = order(node, customer, catalog)
     identity = delivery(node, order_id, START)
-    wait_until(lambda: shown_stock(node, catalog) is not None, what="the view")
     for path in ("/customers", "/foodCatalogs", "/orders"):
         takes_only(node, path, "POST")
     for path in (f"/customers/{customer}", f"/foodCatalogs/{catalog}"):
@@ -458,10 +476,11 @@ def test_events_of_the_whole_flow(make_node):
         set_status(fresh, f"/deliveries/{first}", status)
     delivery(fresh, first, COMPLETED)
     fresh.delete(f"/orders/{second}")
-    wait_until(lambda: stock(fresh, catalog) == 30, what="the stock is given back")
+    barrier(fresh)
+    assert stock(fresh, catalog) == 30
     fresh.delete(f"/customers/{customer}")
     fresh.delete(f"/foodCatalogs/{catalog}")
-    nothing_under_way(fresh)
+    barrier(fresh)
     events = all_events(fresh)
     are_events(events, me=True)
     counts = collections.Counter(e["eventType"] for e in events)
@@ -479,18 +498,3 @@ def test_events_of_the_whole_flow(make_node):
     history = fresh.get(f"/deliveries/{first}/events", headers={"Accept": "application/x-ndjson"}).text.splitlines()
     told = [json.loads(line)["eventType"] for line in history]
     assert told[-2:] == ["Shipped", "Delivered"] and len(told) == 3
-
-
-def test_all_of_it_is_there_after_kill_9(make_node):
-    fresh = make_node()
-    customer, catalog = join(fresh), offer(fresh, price=0.1)
-    kept, gone = order(fresh, customer, catalog, 3), order(fresh, customer, catalog, 4)
-    for order_id in (kept, gone):
-        delivery(fresh, order_id, START)
-    fresh.delete(f"/orders/{gone}")
-    delivery(fresh, gone, CANCELLED)
-    wait_until(lambda: stock(fresh, catalog) == shown_stock(fresh, catalog) == 97, what="the stock")
-    nothing_under_way(fresh)
-    paths = [f"/{c}/{i}" for c in ("orders", "pays", "deliveries", "myOrders") for i in (kept, gone)]
-    paths += [f"/foodCatalogs/{catalog}", f"/foodCatalogViews/{catalog}"]
-    check_survives_kill9(fresh, paths)

@@ -1,8 +1,8 @@
 """The breakfast pages: customers order available food, riders deliver it, and the manager restocks."""
 
 import pytest
-from chromium import PHONE, TOUCH, go_to
-from crema import wait_until
+from chromium import PHONE, TOUCH, expect_change, go_to
+from crema import barrier
 from people import People, enter, sign_in
 from playwright.sync_api import expect
 from resources import create
@@ -98,7 +98,8 @@ def test_a_canceled_order_gives_its_stock_back_and_a_delivered_one_stays(node, v
         card(page, food).get_by_role("button", name="Cancel this order?").click()
 
     def deliver_first(route):
-        wait_until(lambda: node.patch(f"/deliveries/{number}", json={"status": "Delivery Completed"}).ok, what="the delivery")
+        barrier(node)
+        assert node.patch(f"/deliveries/{number}", json={"status": "Delivery Completed"}).ok
         route.continue_()
 
     page.route(f"**/orders/{number}", deliver_first)
@@ -108,7 +109,8 @@ def test_a_canceled_order_gives_its_stock_back_and_a_delivered_one_stays(node, v
     expect(card(page, f"{food} × 2")).to_be_visible()
     cancel()
     expect(card(page, f"{food} × 2")).to_contain_text("Canceled")
-    wait_until(lambda: node.get(f"/foodCatalogs/{catalog}").json()["stock"] == 4, what="the stock is given back")
+    barrier(node)
+    assert node.get(f"/foodCatalogs/{catalog}").json()["stock"] == 4
 
 
 def save(page, food, **values):
@@ -202,12 +204,14 @@ def test_who_signed_in_joins_changes_and_leaves(make_node, tmp_path, visit):
     page = sign_in(visit(node, "my-orders", **TOUCH), people.token("customer", customerid=1))
     page.get_by_text("My details").tap()
     page.get_by_label("Delivery address").fill("Busan")
-    page.get_by_role("button", name="Save").tap()
+    with expect_change(page):
+        page.get_by_role("button", name="Save").tap()
     as_manager = {"headers": {"Authorization": f"Bearer {people.token('manager')}"}}
-    wait_until(lambda: node.get("/customers/1", **as_manager).json()["address"] == "Busan", what="the new address")
+    assert node.get("/customers/1", **as_manager).json()["address"] == "Busan"
     page.get_by_role("button", name="Leave").tap()
-    page.get_by_role("button", name="Delete your account?").tap()
-    wait_until(lambda: node.get("/customers/1", **as_manager).status_code == 404, what="the customer has left")
+    with expect_change(page):
+        page.get_by_role("button", name="Delete your account?").tap()
+    assert node.get("/customers/1", **as_manager).status_code == 404
 
 
 @pytest.mark.parametrize("colours", ["light", "dark"])

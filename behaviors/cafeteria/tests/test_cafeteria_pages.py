@@ -4,7 +4,7 @@ import re
 
 import pytest
 from chromium import PHONE, TOUCH, go_to
-from crema import drink_of, id_of, place, set_status, wait_until
+from crema import barrier, drink_of, id_of, place, set_status
 from people import People, sign_in
 from playwright.sync_api import expect
 
@@ -58,9 +58,10 @@ def test_an_order_is_canceled_in_time(node, visit, phone):
     order(shop, phone)
     card(shop).get_by_role("button", name="Cancel").click()
     expect(card(shop)).to_contain_text("Canceled. You pay nothing.")
+    barrier(node)
     month = node.get(f"/salePages/search/findByPhoneNumber?phoneNumber={phone}").json()["_embedded"]["salePages"][0]["yyyymm"]
     sale = f"/sales/search/findByPhoneNumberAndYyyymm?phoneNumber={phone}&yyyymm={month}"
-    wait_until(lambda: node.get(sale).json()["_embedded"]["sales"][0]["sumAmt"] == 0, what="the sale is taken back")
+    assert node.get(sale).json()["_embedded"]["sales"][0]["sumAmt"] == 0
 
 
 def test_who_cancels_too_late_is_told_why(node, visit, phone):

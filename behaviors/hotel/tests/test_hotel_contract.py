@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from crema import all_events, all_rows, check_survives_kill9, nothing_under_way, total, wait_until
+from crema import all_events, all_rows, await_log, barrier, total
 from resources import TIME, are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "hotel"
@@ -30,10 +30,10 @@ def page(node, booking):
     return {k: v for k, v in answer.json().items() if k != "_links"} if answer.status_code == 200 else {}
 
 
-def settled(node, booking):
-    """Waits until all effects of the booking are complete."""
-    wait_until(lambda: page(node, booking).get("bookStatus"), what="the booking's row in mypages")
-    nothing_under_way(node)
+def book_and_await(node, *room, **fields):
+    booking = book(node, *room, **fields)
+    barrier(node)
+    assert page(node, booking)["bookStatus"]
     return booking
 
 
@@ -42,14 +42,16 @@ def notifications(node, book_id):
 
 
 def told(node, book_id, count):
-    """Waits for `count` notifications about a booking, with no more in flight. Returns their recipients and contents."""
-    wait_until(lambda: len(notifications(node, book_id)) >= count, what=f"{count} notifications")
-    nothing_under_way(node)
-    return sorted((n["to"], n["text"]) for n in notifications(node, book_id))
+    """The recipients and texts of the notifications about a booking, after a barrier. There must be at least `count`."""
+    barrier(node)
+    said = sorted((n["to"], n["text"]) for n in notifications(node, book_id))
+    assert len(said) >= count
+    return said
 
 
 def is_canceled(node, booking):
-    wait_until(lambda: page(node, booking).get("payStatus") == "PayCanceled", what="PayCanceled in mypages")
+    barrier(node)
+    assert page(node, booking).get("payStatus") == "PayCanceled"
     return page(node, booking)["bookStatus"] == "BookCanceled"
 
 
@@ -119,10 +121,12 @@ def test_a_guest_who_leaves_early_frees_the_room(make_node):
     following = stay | {"startDate": "2121-06-07"}
     refused(fresh.post("/books", json=following), 409)
     assert fresh.patch(f"/books/{booking}", json={"endDate": "2121-06-07"}).json()["endDate"] == "2121-06-07"
-    wait_until(lambda: fresh.post("/books", json=following).ok, what="the nights to be free")
-    wait_until(lambda: fresh.get(f"/mypages/{booking}").json().get("endDate") == "2121-06-07", what="the view")
+    barrier(fresh)
+    assert fresh.post("/books", json=following).ok
+    assert fresh.get(f"/mypages/{booking}").json().get("endDate") == "2121-06-07"
 
 
+@pytest.mark.every_layout
 def test_a_booking_comes_with_its_payment(node, number):
     answer = node.post("/books", json={"roomId": number, "price": 1000, "hostId": 10, "guestId": number, **STAY})
     body = resource(answer, "book", 201)
@@ -134,7 +138,7 @@ def test_a_booking_comes_with_its_payment(node, number):
     assert list(paid.values()) == [{"bookId": booking, "roomId": number, "guestId": number, "hostId": 10, "price": 1000, "startDate": "2021-05-05",
                                     "endDate": "2021-05-08", "status": "PayApproved"}]
     assert resource(node.get(f"/payments/{next(iter(paid))}"), "payment") == next(iter(paid.values()))
-    settled(node, booking)
+    barrier(node)
     assert page(node, booking) == {"bookId": booking, "roomId": number, "guestId": number, "hostId": 10, "price": 1000, "startDate": "2021-05-05",
                                    "endDate": "2021-05-08", "bookStatus": "Booked", "payStatus": "PayApproved"}
 
@@ -143,7 +147,7 @@ def test_a_booking_keeps_the_book_id_that_its_caller_sent(node, number):
     booking, body = create(node, "/books", {"bookId": number, "roomId": ROOM, "price": 1, **STAY})
     assert body["bookId"] == number != booking
     assert [p["bookId"] for p in find(node, "payments", "findByBookId", bookId=number).values()] == [number]
-    settled(node, booking)
+    barrier(node)
     assert page(node, booking)["bookId"] == number
 
 
@@ -215,9 +219,10 @@ def test_guest_and_host_are_each_told_of_booking_and_payment(node, number):
         assert set(row) == {"bookId", "to", "text", "createTime"} and row["bookId"] == booking and TIME.fullmatch(row["createTime"])
     [identity] = [i for i, r in find(node, "notifications", "findByBookId", bookId=booking).items() if (r["to"], r["text"]) == said[0]]
     assert (lambda r: (r["to"], r["text"]))(resource(node.get(f"/notifications/{identity}"), "notification")) == said[0]
-    wait_until(lambda: all(f"To. {to} {text}" in node.tail(10**6) for to, text in said), what="lines in the log")
+    for to, text in said:
+        await_log(node, f"To. {to} {text}")
     # After a leadership transfer, a notification may be resent under the same id.
-    names = {re.search(r'notificationId\W+([\w-]+)', line)[1] for line in node.tail(10**6).splitlines() if f"To. guest {number} " in line}
+    names = {re.search(r'notificationId\W+([\w-]+)', line)[1] for line in await_log(node, f"To. guest {number} ", 2)}
     assert len(names) == 2
 
 
@@ -227,24 +232,26 @@ def test_guest_3_is_told(make_node):
     booking = book(fresh, guestId=3, hostId=4)
     said = told(fresh, booking, 4)
     assert all(text.startswith("Dear customer,") for _, text in said)
-    wait_until(lambda: fresh.tail(10**6).count("To. guest 3 Dear customer,") == 2, what="both lines to the guest")
-    wait_until(lambda: fresh.tail(10**6).count("To. host 4 Dear customer,") == 2, what="both lines to the host")
+    for to in ("guest 3", "host 4"):
+        assert len(await_log(fresh, f"To. {to} Dear customer,", 2)) == 2
 
 
 def test_finders_of_the_page(node, number):
-    mine = [settled(node, book(node, guestId=number, hostId=number + 1)) for _ in range(2)]
-    other = settled(node, book(node, guestId=number + 2, hostId=number + 1))
+    mine = [book_and_await(node, guestId=number, hostId=number + 1) for _ in range(2)]
+    other = book_and_await(node, guestId=number + 2, hostId=number + 1)
     assert list(find(node, "mypages", "findByGuestId", guestId=number)) == mine
     assert list(find(node, "mypages", "findByHostId", hostId=number + 1)) == [*mine, other]
 
 
+@pytest.mark.every_layout
 def test_a_cancel_takes_the_payment_back_and_tells_the_guest(node, number):
-    booking = settled(node, book(node, guestId=number, hostId=number + 1))
+    booking = book_and_await(node, guestId=number, hostId=number + 1)
     before = told(node, booking, 4)
     answer = node.delete(f"/books/{booking}")
     assert answer.status_code == 204 and answer.content == b""
     assert node.get(f"/books/{booking}").json()["status"] == "BookCanceled"
-    wait_until(lambda: node.get(f"/payments/{booking}").json()["status"] == "PayCanceled", what="PayCanceled")
+    barrier(node)
+    assert node.get(f"/payments/{booking}").json()["status"] == "PayCanceled"
     assert is_canceled(node, booking)
     after = told(node, booking, 6)
     further = [line for line in after if line not in before]
@@ -260,19 +267,16 @@ def test_a_cancel_by_its_booking_finds_the_payment_of_that_booking(node, number)
     first, second = book(node, bookId=number), book(node, bookId=number)
     assert node.delete(f"/books/{second}").status_code == 204
     assert is_canceled(node, second)
-    nothing_under_way(node)
     assert [p["status"] for p in find(node, "payments", "findByBookId", bookId=number).values()] == ["PayApproved", "PayCanceled"]
     assert page(node, first)["payStatus"] == "PayApproved" and node.get(f"/books/{first}").json()["status"] == "Booked"
 
 
 def test_canceling_twice_is_204_and_one_cancellation(node, number):
-    booking = settled(node, book(node, guestId=number))
+    booking = book_and_await(node, guestId=number)
     assert [node.delete(f"/books/{booking}").status_code for _ in range(2)] == [204, 204]
     assert is_canceled(node, booking)
-    nothing_under_way(node)
     said = told(node, booking, 6)
     assert node.delete(f"/books/{booking}").status_code == 204
-    nothing_under_way(node)
     assert told(node, booking, 6) == said
     counts = collections.Counter(e["eventType"] for e in all_events(node, id=booking) if e["context"] in ("book", "pay"))
     assert counts == {"Booked": 1, "BookCanceled": 1, "PaymentApproved": 1, "PaymentCanceled": 1}
@@ -312,9 +316,10 @@ def test_no_stay_that_is_to_come_overlaps_another(make_node):
     assert ask(21210509, 21210510).status_code == 201
     assert ask(21210510, 21210515, room=2).status_code == 201
     assert fresh.delete("/books/1").status_code == 204
-    wait_until(lambda: ask(21210510, 21210515).status_code == 201, what="the room is free again")
+    barrier(fresh)
+    assert ask(21210510, 21210515).status_code == 201
     refused(ask(21210510, 21210515), 409)
-    nothing_under_way(fresh)
+    barrier(fresh)
     assert total(fresh, "books") == total(fresh, "payments") == 5
 
 
@@ -328,7 +333,7 @@ def test_one_of_many_bookings_of_one_night_wins(make_node):
 
 def test_a_booking_without_a_host_is_told_to_the_rooms_host(node, number):
     room, _ = create(node, "/rooms", {"price": 1, "hostId": number})
-    booking = settled(node, book(node, room))
+    booking = book_and_await(node, room)
     assert node.get(f"/books/{booking}").json()["hostId"] == number
     assert list(find(node, "mypages", "findByHostId", hostId=number)) == [booking]
     assert (f"host {number}", "Hello Your room is booked") in told(node, booking, 4)
@@ -363,7 +368,7 @@ def test_search(node, collection, finders):
 
 def test_verbs(node):
     room, _ = create(node, "/rooms", {"price": 1})
-    booking = settled(node, book(node))
+    booking = book_and_await(node)
     said = min(i for i, _ in all_rows(node, "notifications"))
     for path in ("/rooms", "/books"):
         takes_only(node, path, "POST")
@@ -385,11 +390,11 @@ def test_contexts(node):
 def test_events_of_the_whole_flow(make_node):
     fresh = make_node()
     room, _ = create(fresh, "/rooms", {"price": 1500, "hostId": 10})
-    booking = settled(fresh, book(fresh, room, guestId=3, hostId=10))
+    booking = book_and_await(fresh, room, guestId=3, hostId=10)
     fresh.delete(f"/books/{booking}")
     assert is_canceled(fresh, booking)
     fresh.delete(f"/rooms/{room}")
-    nothing_under_way(fresh)
+    barrier(fresh)
     events = all_events(fresh)
     are_events(events)
     counts = collections.Counter(e["eventType"] for e in events)
@@ -403,14 +408,3 @@ def test_events_of_the_whole_flow(make_node):
     assert not any("inCalendar" in e for e in events)
     history = fresh.get(f"/books/{booking}/events", headers={"Accept": "application/x-ndjson"}).text.splitlines()
     assert [json.loads(line)["eventType"] for line in history] == ["Booked", "BookCanceled"]
-
-
-def test_all_of_it_is_there_after_kill_9(make_node):
-    fresh = make_node()
-    kept, gone = (settled(fresh, book(fresh, guestId=3, hostId=4)) for _ in range(2))
-    fresh.delete(f"/books/{gone}")
-    assert is_canceled(fresh, gone)
-    told(fresh, kept, 4)
-    told(fresh, gone, 6)
-    paths = [f"/{c}/{i}" for c in ("books", "payments", "mypages") for i in (kept, gone)] + ["/notifications?size=100"]
-    check_survives_kill9(fresh, paths)

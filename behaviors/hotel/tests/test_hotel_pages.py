@@ -4,8 +4,8 @@ import datetime
 import re
 
 import pytest
-from chromium import PHONE, TOUCH, go_to
-from crema import wait_until
+from chromium import PHONE, TOUCH, expect_change, go_to
+from crema import barrier
 from people import People, enter, sign_in
 from playwright.sync_api import expect
 from resources import create, find
@@ -66,7 +66,8 @@ def test_a_guest_finds_a_room_and_books_free_days(node, visit, number):
     page.get_by_role("button", name="Book and pay").click()
     expect_day(page, 7, "booked")
     expect_day(page, 8, "free")
-    booked = wait_until(lambda: find(node, "mypages", "findByGuestId", guestId=number), what="the view").values()
+    barrier(node)
+    booked = find(node, "mypages", "findByGuestId", guestId=number).values()
     assert [(b["startDate"], b["endDate"], b["price"], b["hostId"]) for b in booked] == [(day(5), day(8), 4500, number)]
     page.get_by_role("link", name="My stays").first.click()
     expect(page.get_by_role("listitem").filter(has_text=f"Room {room}")).to_contain_text("Booked and paid")
@@ -176,9 +177,10 @@ def test_a_stay_that_has_begun_is_shortened_by_its_guest_and_canceled_by_its_hos
     expect(guest.get_by_text("To cancel it, ask the host.")).to_be_visible()
     expect(guest.get_by_role("button", name="Cancel booking")).to_have_count(0)
     guest.get_by_role("button", name="Leave today").tap()
-    guest.get_by_role("button", name="End this stay today?").tap()
+    with expect_change(guest):
+        guest.get_by_role("button", name="End this stay today?").tap()
     as_manager = {"Authorization": f"Bearer {people.token('manager')}"}
-    wait_until(lambda: node.get("/books/1", headers=as_manager).json()["endDate"] == str(datetime.date.today()), what="the earlier departure")
+    assert node.get("/books/1", headers=as_manager).json()["endDate"] == str(datetime.date.today())
     host.reload()
     host.get_by_role("button", name="Cancel booking").tap()
     host.get_by_role("button", name="Cancel this booking?").tap()
@@ -189,7 +191,8 @@ def test_a_stay_that_has_begun_is_shortened_by_its_guest_and_canceled_by_its_hos
 @pytest.mark.parametrize("path", PAGES)
 def test_everybody_can_use_it(node, visit, check_accessibility, path, colours):
     book(node, offer(node), 3, 5)
-    wait_until(lambda: node.get("/notifications/1").ok, what="somebody is told")
+    barrier(node)
+    assert node.get("/notifications/1").ok
     page = visit(node, path, colours=colours, size=PHONE)
     if path in ("stays", "host"):
         expect(page.get_by_role("button", name="Go on")).to_be_visible()

@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from crema import all_events, check_survives_kill9, nothing_under_way, total, wait_until
+from crema import all_events, barrier, check_survives_kill9, total
 from resources import are_events, create, find, has_finders, instant, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "preorder"
@@ -31,8 +31,9 @@ def my(node, reservation):
 
 
 def complete(node, reservation):
-    """Waits until the receipt exists, and the view shows reservation, payment and receipt."""
-    wait_until(lambda: my(node, reservation).get("receiptStatus") and my(node, reservation)["reservationStatus"], what="the view")
+    """Checks after a barrier that the view shows reservation, payment and receipt."""
+    barrier(node)
+    assert my(node, reservation).get("receiptStatus") and my(node, reservation)["reservationStatus"]
     return reservation
 
 
@@ -52,6 +53,7 @@ def test_a_reservation_needs_its_user_only(node, user):
     assert timeless(body) == {"userId": user, "userAddress": None, "productId": None, "productName": None, "price": None, "cardNo": None, "status": "order"}
 
 
+@pytest.mark.every_layout
 def test_payment_and_receipt_of_a_reservation(node, user):
     reservation = reserve(node, user, **WHOLE)
     [(payment, paid)] = find(node, "payments", "findByPreReservationId", preReservationId=reservation).items()
@@ -90,10 +92,10 @@ def test_payment_and_receipt_of_a_reservation(node, user):
     ({"cardNum": "1"}, 422, "cardNo"),
 ])
 def test_a_bad_reservation_is_refused_and_nothing_is_kept(node, change, status, named):
-    nothing_under_way(node)
+    barrier(node)
     before = [total(node, c) for c in ("preReservations", "payments", "receipts", "myReservations")]
     refused(node.post("/preReservations", json={"userId": 1, **change}), status, named)
-    nothing_under_way(node)
+    barrier(node)
     assert [total(node, c) for c in ("preReservations", "payments", "receipts", "myReservations")] == before
 
 
@@ -106,21 +108,21 @@ def test_a_reservation_under_a_key_is_made_and_paid_once(node, user):
     first, second = (node.post("/preReservations", json={"userId": user, **WHOLE}, headers=headers) for _ in range(2))
     assert (first.status_code, second.status_code) == (201, 201) and first.json() == second.json()
     assert first.headers["Location"] == second.headers["Location"]
-    wait_until(lambda: find(node, "myReservations", "findByUserId", userId=user), what="the view")
-    nothing_under_way(node)
+    barrier(node)
     assert len(find(node, "myReservations", "findByUserId", userId=user)) == 1
 
 
 def is_cancelled(node, reservation):
     """Payment and receipt are archived; the view keeps the row as cancelled."""
+    barrier(node)
     for path in (f"/payments/{reservation}", f"/receipts/{reservation}"):
-        wait_until(lambda: node.get(path).status_code == 404, what=f"{path} is gone")
-    wait_until(lambda: my(node, reservation).get("receiptStatus") == "receipt_cancelled", what="the view")
+        assert node.get(path).status_code == 404
     row = my(node, reservation)
     assert (row["reservationStatus"], row["paymentStatus"], row["receiptStatus"]) == ("reservation_cancelled", "payment_cancelled", "receipt_cancelled")
     return True
 
 
+@pytest.mark.every_layout
 def test_a_cancel_takes_payment_and_receipt_along(node, user):
     kept, gone = complete(node, reserve(node, user)), complete(node, reserve(node, user, **WHOLE))
     before = my(node, gone)
@@ -140,11 +142,12 @@ def test_a_cancel_before_the_receipt(make_node):
     fresh.context("receipt").stop()
     reservation = reserve(fresh)
     assert fresh.delete(f"/preReservations/{reservation}").status_code == 204
-    wait_until(lambda: fresh.get(f"/payments/{reservation}").status_code == 404, what="the payment is gone")
+    barrier(fresh, may_be_blocked=True)
+    assert fresh.get(f"/payments/{reservation}").status_code == 404
     fresh.context("receipt").start()
-    nothing_under_way(fresh)
+    barrier(fresh)
     assert fresh.get(f"/receipts/{reservation}").status_code == 404
-    wait_until(lambda: my(fresh, reservation).get("paymentStatus") == "payment_cancelled", what="the view")
+    assert my(fresh, reservation).get("paymentStatus") == "payment_cancelled"
     assert my(fresh, reservation)["reservationStatus"] == "reservation_cancelled" and my(fresh, reservation)["receiptStatus"] in (None, "receipt_cancelled")
 
 
@@ -189,13 +192,13 @@ def test_without_its_payment_there_is_no_reservation(make_node, settings, stoppe
     refused(fresh.get(f"/preReservations/{reservation}"), 404)
     refused(fresh.delete(f"/preReservations/{reservation}"), 404)
     assert total(fresh, "preReservations") == 0
-    wait_until(lambda: my(fresh, reservation).get("reservationStatus") == "reservation_cancelled", what="the view shows it as cancelled")
+    barrier(fresh, may_be_blocked=True)
+    assert my(fresh, reservation).get("reservationStatus") == "reservation_cancelled"
     [row] = find(fresh, "myReservations", "findByUserId", userId=5).values()
     assert row["userAddress"] == "Seoul 1" and row["paymentStatus"] in (None, "payment_cancelled")
     if stopped:
         fresh.context("payment").start()
-    wait_until(lambda: total(fresh, "payments") == 0, what="no payment stands")
-    nothing_under_way(fresh)
+    barrier(fresh)
     assert total(fresh, "payments") == total(fresh, "receipts") == 0
     assert fresh.get("/actuator/deadletters").json() == []
     if stopped:
@@ -283,7 +286,7 @@ def test_the_whole_card_number_is_nowhere(make_node):
     answers.append(fresh.post("/preReservations", json=body))
     assert answers[-1].status_code == 503
     fresh.context("prereservation").start()
-    nothing_under_way(fresh)
+    barrier(fresh)
 
     for answer in answers:
         assert not whole_number_in(answer.content), (answer.request.body, answer.text)

@@ -2,7 +2,7 @@
 
 import pytest
 from chromium import PHONE, TOUCH
-from crema import wait_until
+from crema import barrier
 from people import People, enter, sign_in
 from playwright.sync_api import Locator, expect
 from resources import create
@@ -27,7 +27,8 @@ def reserve(page, press=Locator.click):
 def reservation(node, user):
     """Creates a reservation, and waits for its receipt."""
     number, _ = create(node, "/preReservations", {"userId": user, "productName": "Crema One", "cardNo": CARD})
-    wait_until(lambda: node.get(f"/myReservations/{number}").json().get("receiptId"), what="the receipt")
+    barrier(node)
+    assert node.get(f"/myReservations/{number}").json().get("receiptId")
     return number
 
 

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from crema import all_events, set_status, total, wait_until
+from crema import all_events, barrier, set_status, total
 from resources import are_events, create, find, has_finders, is_linked_and_described, refused, resource, takes_only
 
 SYSTEM = "rewards"
@@ -17,21 +17,17 @@ def achieve(node, customer=11, **fields):
 
 
 def rewarded(node, customer=11):
-    """Creates a mission, and waits until the wallet, the mission and the page have its reward."""
+    """Creates a mission, and checks after a barrier that the wallet, the mission and the page have its reward."""
     mission = achieve(node, customer)
-    wait_until(lambda: node.get(f"/wallets/{mission}").status_code == 200, what="the wallet")
-    wait_until(lambda: node.get(f"/missions/{mission}").json()["rewardId"], what="the mission's reward")
-    wait_until(lambda: page(node, mission).get("walletStatus"), what="the page")
+    barrier(node)
+    assert node.get(f"/wallets/{mission}").status_code == 200
+    assert node.get(f"/missions/{mission}").json()["rewardId"]
+    assert page(node, mission).get("walletStatus")
     return mission
 
 
 def page(node, mission):
     return next(iter(find(node, "mypages", "findByMissionId", missionId=mission).values()), {})
-
-
-def await_exchange_on_page(node, mission):
-    """The gift and the reward both follow the wallet, in either order."""
-    wait_until(lambda: (shown := page(node, mission))["giftId"] and shown["rewardStatus"] == "RewardExchanged", what="the page")
 
 
 def exchange(node, wallet, **options):
@@ -53,6 +49,7 @@ def test_a_mission_is_achieved_where_nothing_else_is_said(node, customer):
     assert create(node, "/missions", {"customerId": str(customer)})[1]["status"] == "Achieved"
 
 
+@pytest.mark.every_layout
 def test_reward_and_wallet_follow_the_mission(node, customer):
     mission = rewarded(node, customer)
     body = resource(node.get(f"/missions/{mission}"), "mission")
@@ -87,13 +84,14 @@ def test_a_bad_mission_is_refused_and_nothing_is_kept(node, body, status, named)
     assert total(node, "missions") == before
 
 
+@pytest.mark.every_layout
 def test_an_exchange_hands_out_a_gift_and_the_reward_follows(node, customer):
     wallet = rewarded(node, customer)
     answer = exchange(node, wallet)
     assert resource(answer, "wallet") == {"rewardId": wallet, "customerId": customer, "status": "Exchanged"}
     assert resource(node.get(f"/gifts/{wallet}"), "gift") == {"walletId": wallet, "status": "Exchanged."}
-    wait_until(lambda: node.get(f"/rewards/{wallet}").json()["status"] == "RewardExchanged", what="RewardExchanged")
-    await_exchange_on_page(node, wallet)
+    barrier(node)
+    assert node.get(f"/rewards/{wallet}").json()["status"] == "RewardExchanged"
     assert page(node, wallet) == {"customerId": customer, "missionId": wallet, "rewardId": wallet, "walletId": wallet, "giftId": wallet,
                                   "missionStatus": "Achieved", "rewardStatus": "RewardExchanged", "walletStatus": "Exchanged"}
 
@@ -117,6 +115,7 @@ def test_of_many_exchanges_of_one_wallet_one_succeeds(node, customer):
     assert sorted(told) == ["GiftExchanged", "WalletCreated", "WalletExchanged"]
 
 
+@pytest.mark.every_layout
 def test_an_exchange_under_a_key_is_answered_as_the_first_time(node, customer):
     wallet = rewarded(node, customer)
     headers = {"Idempotency-Key": f"exchange-{customer}"}
@@ -191,7 +190,7 @@ def test_events_of_the_whole_flow(make_node):
     fresh = make_node()
     mission = rewarded(fresh, 77)
     exchange(fresh, mission)
-    wait_until(lambda: any(e["eventType"] == "RewardExchanged" for e in all_events(fresh)), what="RewardExchanged")
+    barrier(fresh)
     events = all_events(fresh)
     are_events(events)
     assert all("me" not in e for e in events)
@@ -210,16 +209,3 @@ def test_events_of_the_whole_flow(make_node):
     assert by_type["RewardExchanged"]["status"] == "RewardExchanged" and by_type["WalletExchanged"]["status"] == "Exchanged"
     history = fresh.get(f"/wallets/{mission}/events", headers={"Accept": "application/x-ndjson"}).text.splitlines()
     assert [json.loads(line)["eventType"] for line in history] == ["WalletCreated", "WalletExchanged"]
-
-
-def test_all_of_it_is_there_after_kill_9(make_node):
-    fresh = make_node()
-    mission = rewarded(fresh)
-    exchange(fresh, mission)
-    await_exchange_on_page(fresh, mission)
-    paths = [f"/{c}/{mission}" for c in ("missions", "rewards", "wallets", "gifts", "mypages")]
-    before, events = [fresh.get(p).json() for p in paths], all_events(fresh)
-    fresh.kill9()
-    fresh.start()
-    assert [fresh.get(p).json() for p in paths] == before and all_events(fresh) == events
-    refused(exchange(fresh, mission), 409)

@@ -2,7 +2,7 @@
 
 import pytest
 from chromium import PHONE, TOUCH, go_to
-from crema import id_of, wait_until
+from crema import barrier, id_of, wait_until
 from people import People, enter, sign_in
 from playwright.sync_api import expect
 
@@ -21,7 +21,8 @@ def earn(node, customer):
     answer = node.post("/missions", json={"customerId": customer, "status": "Achieved"})
     assert answer.status_code == 201, answer.text
     mission = id_of(answer.headers["Location"])
-    wait_until(lambda: node.get(f"/wallets/{mission}").ok, what="the reward is in the wallet")
+    barrier(node)
+    assert node.get(f"/wallets/{mission}").ok
     return mission
 
 
@@ -68,9 +69,10 @@ def test_who_gets_no_gift_is_told_why_and_keeps_the_reward(make_node, visit, cus
 
 
 def nothing_in_mailboxes(node):
-    wait_until(lambda: not any(c["mailbox"] for c in node.get("/actuator/contexts", headers=node.as_manager).json()), what="empty mailboxes")
+    wait_until(lambda: not any(c["mailbox"] for c in node.get("/actuator/contexts", headers=node.as_manager).json()), "empty mailboxes")
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("fault,told", [
     ({"kind": "full"}, "Too many people want their gifts"),
     ({"kind": "slow", "delayMinMs": 900, "delayMaxMs": 900}, "did not answer in time"),

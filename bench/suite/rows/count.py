@@ -55,7 +55,7 @@ def wait_for(node, collection, rows):
         answer = node.get(f"/{collection}?size=1")
         return answer.status_code != 503 and answer.json()["page"]["totalElements"] == rows  # a follower may be too far behind to answer
 
-    crema.wait_until(is_done, DEADLINE_S, f"{rows} {collection}", pause_s=IDLE_S)
+    crema.wait_until(is_done, f"{rows} {collection}", deadline_s=DEADLINE_S, pause_s=IDLE_S)
 
 
 @contextlib.contextmanager
@@ -64,7 +64,7 @@ def counting(node):
     node.stop()
     node.prefix = callgrind.prefix(node.directory)
     node.launch()
-    crema.wait_until(node.is_ready_or_dead, DEADLINE_S, "readiness")
+    crema.wait_until(node.is_ready_or_dead, "readiness", deadline_s=DEADLINE_S)
     yield lambda: callgrind.begin(node.process)
     node.session.close()
     node.terminate()
@@ -80,7 +80,7 @@ def count_orders(node, place, orders, has_caches=True):
     with counting(node) as begin:
         if has_caches:
             place(orders, 2 * orders)
-            crema.wait_until(lambda: is_flushed(node), 60, "the flush of an idle node", pause_s=0.5)
+            crema.wait_until(lambda: is_flushed(node), "the flush of an idle node", pause_s=0.5)
         begin()
         place(orders, 3 * orders)
     return callgrind.read(node.directory, orders)
@@ -126,7 +126,7 @@ def paid_order(bench, directory):
         def place(count, total):
             send(node, count, basket())
             wait_for(node, "checkouts", total)
-            crema.wait_until(lambda: provider.health()["payments"] == total, DEADLINE_S, "the payment pages")
+            crema.wait_until(lambda: provider.health()["payments"] == total, "the payment pages", deadline_s=DEADLINE_S)
             wait_for(node, "checkouts", total)
             provider.settle()
             wait_for(node, "testReceipts", total)

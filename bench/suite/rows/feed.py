@@ -60,7 +60,7 @@ def measure(bench):
         for door, *_ in layouts.values():
             while crema.total(door, "orders") < bench.scaled(ORDERS):
                 load.measure(door.port, "post", seconds=1)
-            crema.nothing_under_way(door)
+            crema.barrier(door)
         for name, read in (("GET /events", stream), ("a group over HTTP", group), ("Kafka's client", kafka)):
             rounds = measure_in_turn(bench, f"feed, {name}", *(rate_of(read, nodes) for nodes in layouts.values()))
             for i, layout in enumerate(layouts):

@@ -33,8 +33,8 @@ def sample_until(crema_node, wrk, wanted, progress):
 
 def wait_for_all_parts(crema_node):
     """Drinks, views and notifications are created after the response."""
-    crema.wait_until(lambda: len({crema.total(crema_node, part) for part in PARTS}) == 1, 600, "every order has all its parts", pause_s=0.5)
-    crema.nothing_under_way(crema_node)
+    crema.wait_until(lambda: len({crema.total(crema_node, part) for part in PARTS}) == 1, "every order has all its parts", deadline_s=600, pause_s=0.5)
+    crema.barrier(crema_node)
 
 
 def against_empty_node(bench, full):

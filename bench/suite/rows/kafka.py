@@ -14,7 +14,7 @@ from kafka_clients import address_of, java, listening, use_python_clients
 from suite import load
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
 from suite.pairs import measure_in_turn
-from suite.servers import listens, node, processor_s, running
+from suite.servers import node, processor_s, running
 
 ORDERS = 250_000
 AGE_MS_MAX = 1000  # the maximum event age for a reader that keeps up
@@ -32,7 +32,7 @@ def broker(directory):
     subprocess.run([*java("tools", "kafka.tools.StorageTool"), "format", "-t", "crema-benchmark", "-c", file], check=True, capture_output=True)
     try:
         with running([*java("tools", "kafka.Kafka", ["-Xms1G", "-Xmx1G"]), file]):
-            crema.wait_until(lambda: listens(port), 120, "the broker")
+            crema.await_listener(port)
             yield f"127.0.0.1:{port}"
     finally:
         shutil.rmtree(directory)
@@ -51,7 +51,7 @@ def result_of(reader):
 def catch_up(bench, reader, own):
     while crema.total(own, "orders") < bench.scaled(ORDERS):
         load.measure(own.port, "post", seconds=1)
-    crema.nothing_under_way(own)
+    crema.barrier(own)
     with broker(bench.directory / "broker") as other:
         tell(reader, "copy", address_of(own), other)
         events, _ = result_of(reader)
@@ -100,7 +100,7 @@ def orders(bench, reader, seed, seconds):
         if not reader:
             return rates
         share = (processor_s(reader) - reader_s) / done.seconds / os.cpu_count()
-        crema.nothing_under_way(own)
+        crema.barrier(own)
         tell(reader, "end")
         missed, age_ms, oldest_ms = map(int, reader.stdout.readline().split())
         if missed or oldest_ms > AGE_MS_MAX:

@@ -30,14 +30,14 @@ def kill_and_come_back(bench, directory):
         before = crema.total(crema_node, "orders")
         wrk = Wrk(crema_node.port, "post")
         try:
-            crema.wait_until(lambda: crema.total(crema_node, "orders") > before + 1000, 60, "orders under load")
+            crema.wait_until(lambda: crema.total(crema_node, "orders") > before + 1000, "orders under load")
             crema_node.session.close()
             crema_node.kill9()
         finally:
             wrk.kill()
         begun = time.perf_counter()
         crema_node.launch()
-        crema.wait_until(crema_node.is_ready_or_dead, 120, "readiness", pause_s=0.005)
+        crema.wait_until(crema_node.is_ready_or_dead, "readiness", deadline_s=120, pause_s=0.005)
         return time.perf_counter() - begun
 
 

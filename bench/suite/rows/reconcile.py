@@ -47,9 +47,9 @@ def sell(own, provider, count):
     """Returns when each of the orders has its receipt."""
     expected = receipts(own) + count
     load.measure(own.port, "orders", "/orders", count, connections=min(count, 100), seconds=DEADLINE_S, order=BASKET)
-    crema.wait_until(lambda: calls_waiting(own) == 0, 60, "the payment pages", pause_s=0.01)  # nobody can pay before the page is shown
+    crema.wait_until(lambda: calls_waiting(own) == 0, "the payment pages", pause_s=0.01)  # nobody can pay before the page is shown
     provider.settle()
-    crema.wait_until(lambda: receipts(own) == expected, 60, "the receipts", pause_s=0.01)
+    crema.wait_until(lambda: receipts(own) == expected, "the receipts", pause_s=0.01)
 
 
 def paid_orders(bench, binary, _, seconds):
@@ -75,7 +75,7 @@ def compare(own, movements):
         times_ms.append(1000 * answer.elapsed.total_seconds())
         memory.append(private_bytes(own))
         [(_, run)] = crema.all_rows(own, "reconciliations")
-    crema.wait_until(lambda: own.get(UNCOMPARED).json()["_embedded"]["checkouts"] == [], 60, "the last page of the comparison")
+    crema.wait_until(lambda: own.get(UNCOMPARED).json()["_embedded"]["checkouts"] == [], "the last page of the comparison")
     if (run["status"], run["listed"], crema.total(own, "openItems")) != ("Completed", movements, 0):
         raise MeasuredWrongly(f"the comparison has not matched {movements} movements: {run}")
     return time.monotonic() - began, (max(memory) - memory[0]) / 1e6, times_ms

@@ -25,7 +25,7 @@ def seconds_of(*command):
 
 def await_backups(system):
     door = system.gateway
-    crema.wait_until(lambda: door.get("/drinks?size=1").json().get("page", {}).get("totalElements") == crema.total(door, "orders"), 3600, "the drinks")
+    crema.wait_until(lambda: door.get("/drinks?size=1").json().get("page", {}).get("totalElements") == crema.total(door, "orders"), "the drinks", deadline_s=3600)
     for node in system.nodes.values():
         crema.await_backup(node)
 
@@ -57,7 +57,7 @@ def measure(bench):
             shutil.rmtree(lost.data)
             (work / "recovered").rename(lost.data)
             lost.start()
-            crema.wait_until(lambda: door.get("/drinks?size=1").status_code == 200, 600, "the recovered microservice")
+            crema.wait_until(lambda: door.get("/drinks?size=1").status_code == 200, "the recovered microservice", deadline_s=600)
             start_s = time.monotonic() - began
             await_backups(system)
     return RowResult("recover", [

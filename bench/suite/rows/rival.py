@@ -11,7 +11,7 @@ from postgresql import Database
 from suite.figures import MeasuredWrongly, Metric, RowResult, at_least, at_most
 from suite.load import measure as run
 from suite.pairs import measure_in_turn
-from suite.servers import listens, node
+from suite.servers import node
 
 CUSTOMERS = 10_000
 VARIANTS = ("PostgreSQL without history", "PostgreSQL with history")
@@ -46,7 +46,7 @@ def rival(program, variant):
         connection = f"host={database.directory} port={database.port} user=postgres"
         service = end.enter_context(subprocess.Popen([program, str(port), connection, variant], stdout=log))
         end.callback(service.kill)
-        crema.wait_until(lambda: listens(port), what="the rival")
+        crema.await_listener(port)
         yield port, database
 
 

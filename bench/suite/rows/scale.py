@@ -70,10 +70,10 @@ def failover_of(cluster):
         survivor = next(one for one in cluster.running() if one is not leader)
         leader.kill9()
         began = time.monotonic()
-        crema.wait_until(lambda: survivor.post("/orders", json=crema.order_body(phone)).status_code == 201, 30, "an order")
+        crema.wait_until(lambda: survivor.post("/orders", json=crema.order_body(phone)).status_code == 201, "an order")
         took = time.monotonic() - began
         leader.start()
-        crema.wait_until(lambda: spread(cluster), 60, "the leaders are balanced", pause_s=0.2)
+        crema.wait_until(lambda: spread(cluster), "the leaders are balanced", pause_s=0.2)
         return {"from a leader's death to the next order": took}
     return run
 

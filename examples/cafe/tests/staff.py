@@ -5,8 +5,7 @@ Amounts are given as people type them. A line is a product's name, or a tuple of
 
 import re
 
-import chromium  # noqa: F401 (finds playwright)
-from playwright.sync_api import expect
+from chromium import expect, expect_change
 
 TABLET = {"size": {"width": 1180, "height": 820}, "has_touch": True}  # options of `visit`
 SHOP_LABELS = {"name": "Name of the café", "address": "Street address", "tax_id": "Tax ID", "tax_rate": "Tax rate", "zone": "Time zone",
@@ -34,7 +33,7 @@ def set_up(page, currency="KRW", hours=None, **fields):
         page.get_by_label("Mon opens").fill(hours[0])
         page.get_by_label("Mon closes").fill(hours[1])
         button(page, "Copy Mon to all open days").click()
-    with page.expect_response(lambda answer: answer.request.method == "POST" and answer.ok):
+    with expect_change(page):
         button(page, "Save").click()
     expect(page.get_by_text("Saved.").last).to_be_visible()
 

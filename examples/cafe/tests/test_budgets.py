@@ -10,7 +10,7 @@ import time
 import pytest
 
 from cafe import GUEST, WAIT, add_product, basket, open_cafe
-from crema import all_events, wait_until
+from crema import DEADLINE_S, all_events, barrier, wait_until
 from layouts import in_layout
 from public_cafe import Client, PublicCafe, exceeded_budgets
 from sandbox import STRIPE_KEY, STRIPE_WEBHOOK_SECRET
@@ -42,11 +42,11 @@ def check_that_others_are_served(cafe, budget):
     assert cafe.get("/actuator/health").json()["components"]["budgets"]["status"] == "UP", "a stranger must not turn health red"
 
 
-def count_closed(sockets):
+def await_closed(sockets, count):
     watch = select.poll()
     for each in sockets:
         watch.register(each, select.POLLRDHUP)
-    return len(watch.poll(0))
+    wait_until(lambda: len(watch.poll(0)) == count, f"{count} closed connections")
 
 
 @pytest.mark.every_layout
@@ -56,7 +56,7 @@ def test_silent_connections_displace_only_each_other(serve):
     assert sells(counter) and not exceeded_budgets(cafe)
     for _ in range(10):
         silent += [socket.create_connection((cafe.host, cafe.port), source_address=(WIFI, 0)) for _ in range(5)]
-        wait_until(lambda: count_closed(silent) == max(len(silent) - 10, 0), 5)
+        await_closed(silent, max(len(silent) - 10, 0))
     assert sells(counter)
     check_that_others_are_served(cafe, "connections")
 
@@ -70,7 +70,7 @@ def test_unread_responses_are_dropped(serve):
     readers = [Client(cafe, WIFI, GUEST) for _ in range(5)]
     for reader in readers:
         reader.request("GET", "/pictures?size=30", headers=GUEST)
-    wait_until(lambda: count_closed(reader.sock for reader in readers) == 4)
+    await_closed([reader.sock for reader in readers], 4)
     assert Client(cafe, WIFI, cafe.barista).ask("GET", "/pictures?size=40").status == 200
     check_that_others_are_served(cafe, "memoryBytes")
 
@@ -88,11 +88,11 @@ def test_unfinished_uploads_count_as_buffers(serve, peer):
     senders = [Client(cafe, peer) for _ in range(3)]
     for sender in senders:
         sender.request("POST", "/webhooks/stripe", "{", headers={"Content-Length": 200_000, "X-Forwarded-For": WIFI})
-    wait_until(lambda: count_closed(sender.sock for sender in senders) == 2, 5)
+    await_closed([sender.sock for sender in senders], 2)
     check_that_others_are_served(cafe, "memoryBytes")
 
 
-@pytest.mark.every_layout
+@pytest.mark.timed
 def test_lists_of_one_address_wait_behind_those_of_others(serve):
     cafe = serve({"runtime.requestTimeoutMs": 2000})
     cafe.add_pictures(30)
@@ -128,7 +128,8 @@ def test_strangers_do_not_use_up_the_audit_log(serve):
     stranger = Client(cafe, ELSEWHERE)
     assert {stranger.ask("GET", "/orders").status for _ in range(100)} == {401}
     assert Client(cafe, WIFI, cafe.barista).ask("GET", "/reversals").status == 403
-    wait_until(lambda: "/reversals" in (cafe.data / "logs/audit.log").read_text())
+    cafe.stop()  # flushes the log files
+    assert "/reversals" in (cafe.data / "logs/audit.log").read_text()
     assert (cafe.data / "logs/audit.log").read_text().count(ELSEWHERE) < 70
 
 
@@ -138,10 +139,10 @@ def test_an_unfinished_handshake_is_evicted_and_does_not_delay_a_stop(serve):
     with pytest.raises(ssl.SSLWantReadError):
         cafe.tls.wrap_bio(ssl.MemoryBIO(), hello, server_hostname="localhost").do_handshake()
     for first_message in [hello.read()] * 4:
-        unfinished.append(socket.create_connection((cafe.host, cafe.port), 30, (WIFI, 0)))
+        unfinished.append(socket.create_connection((cafe.host, cafe.port), DEADLINE_S, (WIFI, 0)))
         unfinished[-1].sendall(first_message)
         assert unfinished[-1].recv(1)
-    wait_until(lambda: count_closed(unfinished) == 1)
+    await_closed(unfinished, 1)
     cafe.stop()
 
 
@@ -161,7 +162,8 @@ def test_writes_run_out_except_for_authentic_webhooks(serve, sandbox):
     event, now = {"id": "evt_1", "type": "checkout.session.completed", "livemode": False, "data": {"object": session}}, int(time.time())
     signature = hmac.digest(STRIPE_WEBHOOK_SECRET.encode(), f"{now}.{json.dumps(event)}".encode(), "sha256").hex()
     assert Client(cafe, WIFI).ask("POST", "/webhooks/stripe", event, {"Stripe-Signature": f"t={now},v1={signature}"}).status == 200
-    wait_until(lambda: cafe.get("/orders/1").json()["status"] == "Ordered")
+    barrier(cafe)
+    assert cafe.get("/orders/1").json()["status"] == "Ordered"
     check_that_others_are_served(cafe, "writesPerMinute")
 
 
@@ -187,7 +189,8 @@ def test_forty_guests_on_the_staffs_wifi_order_after_fifty_addresses_filled_the_
     orders = [Client(cafe, f"127.0.4.{n}", GUEST).ask("POST", "/orders", basket()).status for n in range(1, 51)]
     assert orders == [201] * 50
     assert Client(cafe, "127.9.0.1", GUEST).ask("POST", "/orders", basket()).status == 201
-    wait_until(lambda: len(all_events(cafe, type="OrderClosed")) == 1, what="an order that yields")
+    barrier(cafe)
+    assert len(all_events(cafe, type="OrderClosed")) == 1
     phones = [[Client(cafe, WIFI, GUEST) for _ in range(6)] for _ in range(40)]  # a browser opens six connections
     assert all(connection.ask("GET", "/products").status == 200 for phone in phones for connection in phone)
     assert all(phone[0].ask("POST", "/orders", basket()).status == 201 for phone in phones)

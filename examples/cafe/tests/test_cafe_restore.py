@@ -2,7 +2,7 @@
 
 from cafe import GUEST, open_cafe, sell, sell_to_a_guest, won
 from cluster import Cluster
-from crema import CAFE, all_rows, books_balance, nothing_under_way, run_ok, wait_until
+from crema import CAFE, all_rows, barrier, books_balance, run_ok
 from paying_shop import PayingShop, quick
 
 SYSTEM = "cafe"
@@ -21,14 +21,16 @@ def test_receipts_and_open_orders_go_on_in_three_shards(make_node, tmp_path):
 
     with cluster:
         cluster.start()
-        wait_until(lambda: node.get("/drinks").json().get("page", {}).get("totalElements") == 5, what="the drinks of all shards")
+        barrier(node)
+        assert node.get("/drinks").json().get("page", {}).get("totalElements") == 5
         assert node.post("/orders/6/pay", json={"paymentMethod": "Cash", "amt": won(1000)}).ok
         sell_to_a_guest(node, coffees)
         for number in paid:
             assert node.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
-        wait_until(lambda: len(all_rows(node, "receipts")) == 12 and not all_rows(node, "guestQuotas"), what="all receipts, and a free quota")
+        barrier(node)
+        assert len(all_rows(node, "receipts")) == 12 and not all_rows(node, "guestQuotas")
         assert sorted(receipt["receiptNumber"] for _, receipt in all_rows(node, "receipts")) == list(range(1, 13))
-        wait_until(lambda: len(node.get("/tills/1").json()["unmade"]) == 2, what="two open orders")
+        assert len(node.get("/tills/1").json()["unmade"]) == 2
         books_balance(node)
 
 
@@ -39,8 +41,7 @@ def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, 
         sandbox.post("/sandbox/payments", json={"provider": "stripe", "reference": f"{50 + n}-{32 * 'a'}", "amount": 7000})
     sandbox.post("/sandbox/payouts", json={"provider": "stripe", "missing": 7})
     shop.reconcile()
-    wait_until(lambda: len(shop.open_items()) == 7, what="all items")
-    nothing_under_way(shop.node)
+    assert len(shop.open_items()) == 7
     shop.node.stop()
     run_ok("verify", "--data", shop.node.data, binary=CAFE)
     cluster = Cluster(tmp_path / "shards", SYSTEM, settings={**sandbox.settings("stripe"), "cluster.shards": 3}, names=["n1"])
@@ -50,12 +51,12 @@ def test_open_items_are_no_damage_and_are_resolved_in_three_shards(paying_node, 
 
     with cluster:
         cluster.start()
-        shop.wait_for("/reconciliations/1", run=2)
+        shop.expect("/reconciliations/1", run=2)
         shop.reconcile()
         items = shop.open_items()
         assert len(items) == 7
         for item in items:
             resolution = {"kind": item["kind"], "amount": item["amount"], "resolution": "Accept"}
             assert shop.node.post(f"/{item['collection']}/{item['number']}/resolve", json=resolution).ok
-        wait_until(lambda: len(all_rows(shop.node, "testReceipts")) == 9 and not shop.open_items(), what="a receipt for each payment's item")
+        assert not shop.open_items() and len(all_rows(shop.node, "testReceipts")) == 9
         books_balance(shop.node)

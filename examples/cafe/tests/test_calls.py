@@ -6,7 +6,7 @@ import jsonschema
 
 from cafe import create, open_cafe
 from cluster import Cluster, shards_led
-from crema import CAFE, run, wait_until
+from crema import CAFE, barrier, run, wait_until
 
 SYSTEM = "cafe"
 SLOW_RETRIES = {"stripe.retryMinMs": 60000, "stripe.retryMaxMs": 60000, "stripe.bulkhead.failureRatePercent": 100}
@@ -17,11 +17,12 @@ def failing_calls(node, count):
         calls = [call for call in node.get("/actuator/calls").json().get("calls", []) if call["state"] == "failing"]
         return len(calls) == count and calls
 
-    return wait_until(listed, 30, f"{count} failing calls")
+    return wait_until(listed, f"{count} failing calls")
 
 
 def payment_url(node, number):
-    return wait_until(lambda: node.get(f"/orders/{number}").json().get("paymentUrl"), what="the payment page")
+    barrier(node)
+    return node.get(f"/orders/{number}").json()["paymentUrl"]
 
 
 def operate(node, *arguments):
@@ -64,7 +65,8 @@ def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_nod
     assert node.post(f"/actuator/calls/retry?id={call['id']}", json={}).status_code == 401
     operate(node, "calls", "retry", call["id"])
     sandbox.pay(payment_url(node, number), returns=False)
-    wait_until(lambda: node.get(f"/orders/{number}").json()["status"] == "Ordered", what="the paid order")
+    sandbox.barrier(node)
+    assert node.get(f"/orders/{number}").json()["status"] == "Ordered"
     assert len(sandbox.payments()) == 1
     trace = operate(node, "trace", f"order/{number}")
     for step in (f"stripe  call {call['call']}", "try: no response", "try: 200", f"checkout/{number}  result ", f"checkout/{number}  webhook "):
@@ -77,7 +79,7 @@ def test_a_lost_response_is_retried_by_hand_and_traced_to_its_webhook(paying_nod
 def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, sandbox):
     with Cluster(tmp_path, SYSTEM, settings={**sandbox.settings("stripe"), **SLOW_RETRIES, "cluster.shards": 3}) as cluster:
         first, second, third = cluster.start().nodes.values()
-        wait_until(lambda: [shards_led(node) for node in (first, second, third)] == [{0}, {1}, {2}], 60, "each node leads its shard", pause_s=0.2)
+        wait_until(lambda: [shards_led(node) for node in (first, second, third)] == [{0}, {1}, {2}], "each node leads its shard", pause_s=0.2)
         sandbox.faults(fail=1)
         coffees, numbers = open_cafe(first), []
         while len({n % 3 for n in numbers}) < 3:
@@ -91,19 +93,19 @@ def test_any_node_lists_retries_and_resolves_the_calls_of_all_shards(tmp_path, s
         resolved = list({n % 3: n for n in numbers}.values())[:2]
         for number, node in zip(resolved, (second, third)):
             operate(node, "calls", "resolve", calls[number]["id"], "--status", 400, "--body-file", refused)
-            wait_until(lambda: first.get(f"/orders/{number}").json().get("paymentFailure"), what="the result")
 
         sandbox.faults()
         operate(third, "calls", "retry")
-        for number in set(numbers) - set(resolved):
-            payment_url(first, number)
+        barrier(first)
+        for number in numbers:
+            assert first.get(f"/orders/{number}").json().get("paymentFailure" if number in resolved else "paymentUrl")
         assert len(sandbox.payments()) == len(numbers) - len(resolved)
 
 
 def test_every_node_of_a_cluster_names_the_key_that_it_lacks(tmp_path):
     with Cluster(tmp_path, SYSTEM, settings={"payment.provider": "stripe"}) as cluster:
         for node in cluster.start().nodes.values():
-            wait_until(node.is_ready_or_dead, 30, "readiness")
+            node.await_ready()
             assert "stripe.apiKeyFile" in operate(node, "health")
 
 
@@ -116,5 +118,5 @@ def test_an_operator_resumes_calls_that_a_restore_has_paused(paying_node, sandbo
     node = paying_node("stripe", name="restored")
     assert "Calls to stripe are paused after a restore" in operate(node, "health")
     operate(node, "calls", "resume")
-    wait_until(lambda: node.get("/actuator/calls").json()["services"][0]["state"] == "running", what="resumed calls")
+    assert node.get("/actuator/calls").json()["services"][0]["state"] == "running"
     assert "paused" not in operate(node, "health")

@@ -8,7 +8,7 @@ import pytest
 from browser import Browser
 from cafe import GUEST, SHOP, basket, open_cafe, sell, won
 from cluster import Cluster, answered
-from crema import CAFE, embedded, id_of, run, wait_until
+from crema import CAFE, barrier, embedded, id_of, run, wait_until
 from devices import DEVICES, owner_link, printed_links
 from microservices import Microservices, contexts_of
 
@@ -28,7 +28,7 @@ def joined(node, link):
 
 def change(browser, method, path, **options):
     headers = {"Idempotency-Key": secrets.token_hex(8)}
-    return wait_until(lambda: [a] if (a := browser.request(method, path, headers=headers, **options)).status_code < 503 else None, 60)[0]
+    return wait_until(lambda: [a] if (a := browser.request(method, path, headers=headers, **options)).status_code < 503 else None)[0]
 
 
 def link_for(owner, role="barista"):
@@ -123,7 +123,8 @@ def test_a_restore_brings_no_revoked_device_back(make_node, tmp_path):
     node.start()
     assert tablet.get("/drinks").status_code == use(tablet, unused).status_code == 401
     assert use(owner, owner_link(node, 1)).ok
-    wait_until(lambda: statuses(owner).count("Active") == 1)
+    barrier(node)
+    assert statuses(owner).count("Active") == 1
 
 
 def test_devices_need_the_setting_and_the_module(make_node, tmp_path):
@@ -138,7 +139,8 @@ def test_every_node_knows_a_device_and_its_revocation(tmp_path, copies):
         nodes = list(cluster.start().nodes.values())
         links = [owner_link(node) for node in nodes]
         owner = joined(nodes[1], links[0])
-        wait_until(lambda: statuses(owner) == ["Active"], 60, "the links of the other nodes are revoked")
+        barrier(nodes[1])
+        assert statuses(owner) == ["Active"]
         tablet = joined(nodes[0], link := link_for(owner))
         if copies == 3:
             nodes.pop(0).kill9()
@@ -169,7 +171,7 @@ def test_staff_go_on_while_the_microservice_of_the_devices_is_down(tmp_path, req
         assert answered(lambda: stolen.get(node.base + "/drinks")).status_code == 401
 
     system.nodes["device"].kill9()
-    wait_until(lambda: system.down() == {"device"}, what="the outage")
+    system.await_down("device")
     for node in (gateway, counter):
         serves(node)
         serves(node.restart())
@@ -186,9 +188,11 @@ def test_a_void_names_its_device_and_only_a_manager_sees_that_and_the_float(make
     tablet = joined(node, link_for(owner))
     coffee = open_cafe(owner, cashFloat=won(50000))
     number = sell(tablet, coffee)
-    wait_until(lambda: tablet.get(f"/drinks/{number}").ok, what="the drink")
+    barrier(node)
+    assert tablet.get(f"/drinks/{number}").ok
     assert tablet.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
-    [listed] = wait_until(lambda: embedded(owner.get("/reversals"), "reversals"), what="the void")
+    barrier(node)
+    [listed] = embedded(owner.get("/reversals"), "reversals")
     assert (listed["madeBy"], listed["reason"]) == ("device 2 (Tablet)", "Wrong order")
     assert owner.get("/products/1/events").json()["principal"] == {"kind": "device", "id": "1", "name": "Owner"}
     hers = node.post("/orders", json=coffee, headers=GUEST).headers["Location"]
@@ -200,10 +204,11 @@ def test_a_void_names_its_device_and_only_a_manager_sees_that_and_the_float(make
         assert [client.get(path, headers=headers).status_code for path in ("/reversals", "/cashFloats", "/shops?cashFloat.amount=50000")] == [403, 403, 400]
 
 
+@pytest.mark.timed
 def test_an_unused_device_expires_and_an_older_one_in_use_does_not(make_node):
     node = make_node({**DEVICES, "devices.idleExpiryMs": 5000})
     owner = joined(node, owner_link(node))
     tablet = joined(node, link_for(owner))
-    wait_until(lambda: statuses(owner) == ["Active"], 60, "the tablet's expiry")
+    wait_until(lambda: statuses(owner) == ["Active"], "the tablet's expiry")
     assert tablet.get("/drinks").status_code == 401
     assert json.loads(owner.get("/devices/2/events").text.splitlines()[-1])["principal"] == {"kind": "timer", "id": "expiry"}

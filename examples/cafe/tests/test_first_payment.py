@@ -6,7 +6,7 @@ import signal
 import pytest
 
 from cafe import WAIT, open_cafe, won
-from crema import CAFE, books_balance, drink_of, run, set_status, wait_until
+from crema import CAFE, await_log, books_balance, drink_of, run, set_status, wait_until
 from paying_shop import PayingShop
 from sandbox import PROVIDERS
 
@@ -15,10 +15,6 @@ SYSTEM = "cafe"
 
 def check(node, *options):
     return run("payments", "check", "--url", node.base, *options, binary=CAFE)
-
-
-def wait_for_log(node, text):
-    wait_until(lambda: any(text in file.read_text() for file in [node.output, *(node.data / "logs").iterdir()]), what=f"'{text}' in the log")
 
 
 def services(node):
@@ -35,7 +31,7 @@ def test_refusals_are_reported_in_the_providers_words(paying_node, sandbox, prov
         order = node.post("/orders", json=shop.vouchers.basket(1000), headers=WAIT).json()
         assert (order["status"], order["paymentMethod"], order["paymentFailure"]) == ("AwaitingPayment", "Counter", "Unavailable")
     assert services(node)["status"] == "DEGRADED" and words in services(node)["problems"][0]
-    wait_for_log(node, words)
+    await_log(node, words)
     failed = check(node)
     assert failed.returncode == 1 and words in failed.stdout, failed
     [account] = node.get("/paymentAccounts").json()["_embedded"]["paymentAccounts"]
@@ -58,7 +54,7 @@ def test_the_check_finds_a_wrong_key_a_wrong_address_and_thin_events(paying_node
     assert "Invalid API Key" in said and "(HTTP 404). Check payment.publicUrl" in said
     sandbox.faults(thinEvents=True)
     assert "v1.checkout.session.expired cannot be read: it is a thin event" in check(node).stdout
-    wait_for_log(node, "cannot read a webhook")
+    await_log(node, "cannot read a webhook")
     assert 'result="unreadable",service="stripe"} 1' in node.get("/actuator/prometheus").text
 
 
@@ -67,10 +63,10 @@ def test_a_stored_500_is_followed_by_a_new_session(paying_node, sandbox, provide
     node = paying_node(provider)
     sandbox.faults(store500=1)
     node.post("/orders", json=open_cafe(node))
-    wait_until(lambda: node.get("/checkouts/1").json()["reason"].startswith("HTTP 500"), what="the provider's error")
+    wait_until(lambda: node.get("/checkouts/1").json()["reason"].startswith("HTTP 500"), "the provider's error")
     sandbox.faults()
     sandbox.pay(node.get("/orders/1", headers=WAIT).json()["paymentUrl"])
-    PayingShop(node, sandbox).wait_for("/orders/1", status="Ordered")
+    PayingShop(node, sandbox).expect("/orders/1", status="Ordered")
 
 
 def test_toss_needs_no_lookup_before_the_confirm_and_learns_what_is_tax_free(paying_node, sandbox):
@@ -83,12 +79,13 @@ def test_toss_needs_no_lookup_before_the_confirm_and_learns_what_is_tax_free(pay
     basket = {"lines": [{"productId": 1, "qty": 1}, {"productId": 2, "qty": 2}], "amt": won(7500)}
     first = node.post("/orders", json=basket, headers=WAIT).json()["paymentUrl"]
     sandbox.pay(first, "decline")
-    wait_until(lambda: node.get("/orders/1").json()["paymentUrl"] != first, what="a new page")
-    sandbox.pay(shop.wait_for("/orders/1", paymentFailure="Declined")["paymentUrl"])
+    shop.barrier()
+    assert node.get("/orders/1").json()["paymentUrl"] != first
+    sandbox.pay(shop.expect("/orders/1", paymentFailure="Declined")["paymentUrl"])
     for status in ("Receipted", "Made"):
         assert set_status(node, f"/drinks/{drink_of(node, 1)}", status).ok
     assert node.post("/orders/1/refund", json={"reason": "Sour", "lines": [{"line": 1, "qty": 1}]}).ok
-    shop.wait_for("/orders/1", refund="Refunded")
+    shop.expect("/orders/1", refund="Refunded")
     assert [json.loads(sent["body"]).get("taxFreeAmount") for sent in sandbox.requests() if sent["body"]] == [2000, 2000, None, 1000]
 
 
@@ -96,7 +93,7 @@ def test_a_live_key_is_refused_on_an_open_node(paying_node, sandbox):
     node = paying_node("stripe")
     node.settings["stripe.apiKeyFile"].write_text("sk_live_sandbox\n")
     node.process.send_signal(signal.SIGHUP)
-    wait_for_log(node, "holds a live key")
+    await_log(node, "holds a live key")
     PayingShop(node, sandbox).order()
     node.stop()
     node.settings.update({"payment.mode": "live", "payment.publicUrl": "https://cafe.example"})
@@ -108,13 +105,13 @@ def test_test_money_breaks_no_book_in_live_mode(paying_node, sandbox, tmp_path):
     shop = PayingShop(node, sandbox)
     first, _ = (shop.paid_order() for _ in range(2))
     shop.refund_in_dashboard(first, 100)
-    wait_until(shop.open_items, what="a difference in test money")
+    assert shop.open_items()
     shop.go_live(tmp_path)
     number, page = shop.order(3000)
     sandbox.pay(page, returns=False)
-    shop.wait_for(f"/orders/{number}", status="Ordered", paymentMode="Live")
+    shop.expect(f"/orders/{number}", status="Ordered", paymentMode="Live")
     shop.void(2)
-    shop.wait_for("/tills/1", sales=won(3000), refunds=won(0), testPayments=won(1000))
+    shop.expect("/tills/1", sales=won(3000), refunds=won(0), testPayments=won(1000))
     shop.reconcile()
     books_balance(node)
-    wait_until(lambda: not shop.open_items(), what="the end of the difference in test money")
+    assert not shop.open_items()

@@ -7,7 +7,7 @@ import zoneinfo
 import pytest
 from cafe import won
 from chromium import PHONE, TOUCH, expect, go_to
-from crema import drink_of, id_of, set_status, total, wait_until
+from crema import drink_of, id_of, set_status, total
 from guests import basket_button, choose, count_taps, order, order_button, order_number, pay, pickup_number
 from people import People, sign_in
 
@@ -35,7 +35,7 @@ def people(tmp_path):
 def make_cafe(make_node, request, people):
     """The test's own requests are the manager's. `products` has the path of each product."""
     def make(provider=None, settings=None, **shop):
-        settings = {**people.settings, **(settings or {})}
+        settings = {**people.settings, "http.managementToken": "t", **(settings or {})}
         node = request.getfixturevalue("paying_node")(provider, settings) if provider else make_node(settings)
         node.session.headers["Authorization"] = f"Bearer {people.token('manager')}"
         done(node.post("/shops", json={**SHOP, **shop}))
@@ -76,9 +76,9 @@ def test_she_orders_two_drinks_in_eight_taps_and_follows_them(make_cafe, visit, 
     expect(page.get_by_role("article", name="Refund receipt 2")).to_contain_text("Total-₩5,700")
     check_accessibility(page)
 
-    page.evaluate("() => { window.print = () => { window.wasPrinted = true; }; }")  # in place of the browser's dialog
-    page.get_by_role("button", name="Print").first.tap()
-    wait_until(lambda: page.evaluate("window.wasPrinted"), what="the print dialog")
+    page.evaluate("() => { window.print = () => { console.info('print'); }; }")  # in place of the browser's dialog
+    with page.expect_console_message(lambda message: message.text == "print"):
+        page.get_by_role("button", name="Print").first.tap()
     widths = re.findall(rb"/MediaBox \[0 0 ([\d.]+)", page.pdf(prefer_css_page_size=True))
     assert [round(float(points) / 72 * 25.4) for points in widths] == [80]
     page.emulate_media(media="print")

@@ -7,7 +7,7 @@ import pytest
 
 from cafe import SHOP, open_cafe, sell
 from cluster import Cluster, answered
-from crema import drink_of, id_of, set_status, wait_until
+from crema import barrier, drink_of, id_of, set_status
 from people import People
 
 SYSTEM = "cafe"
@@ -23,10 +23,10 @@ def serve(make_node, tmp_path):
     def start(settings):
         people, permissions = People(tmp_path), tmp_path / "permissions.json"
         permissions.write_text(json.dumps({name: [{"role": "anonymous", "may": ["read"]}] for name in ("mypages", "products")}))
-        node = make_node({**people.settings, "security.permissionsFile": permissions, **settings})
+        node = make_node({**people.settings, "security.permissionsFile": permissions, "http.managementToken": "t", **settings})
         node.session.headers["Authorization"] = "Bearer " + people.token("manager")
         drink_of(node, sell(node, open_cafe(node)))
-        wait_until(lambda: node.get("/mypages/1").json().get("receipts"))
+        assert node.get("/mypages/1").json().get("receipts")
         return node
 
     return start
@@ -49,7 +49,8 @@ def test_a_guest_follows_the_row_of_a_view_and_her_key_is_not_logged(serve):
 @pytest.mark.parametrize("has_tokens", [True, False])
 def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens):
     people = People(tmp_path)
-    node = make_node({**(people.settings if has_tokens else {"security.insecure": "true"}), "http.trustedProxies": "127.0.0.1", "guests.unpaidPerAddressMax": 1})
+    access = people.settings if has_tokens else {"security.insecure": "true"}
+    node = make_node({**access, "http.managementToken": "t", "http.trustedProxies": "127.0.0.1", "guests.unpaidPerAddressMax": 1})
     node.session.headers["Authorization"] = "Bearer " + people.token("manager")
     hers, his, basket = guest(), guest(), open_cafe(node)
     assert node.get("/products", headers=hers).ok
@@ -63,7 +64,8 @@ def test_a_guest_orders_and_sees_only_her_order(make_node, tmp_path, has_tokens)
     assert node.post("/orders", json=basket, headers=his | once).status_code == 409
     assert node.post("/orders", json=basket, headers=guest("192.0.2.2")).status_code == 201
 
-    wait_until(lambda: node.get(f"/mypages/{number}").ok)
+    barrier(node)
+    assert node.get(f"/mypages/{number}").ok
     for path in (f"/{collection}/{number}{end}" for collection in ("orders", "mypages") for end in ("", "/events")):
         assert [node.get(path, headers=who).status_code for who in (hers, his)] == [200, 404], path
     for path in ("/orders/search/findByStatus?status=AwaitingPayment", "/drinks", "/receipts", "/events?context=order", f"/orders/{number}/trace"):
@@ -81,7 +83,8 @@ def test_a_guest_is_known_to_nodes_without_a_copy_of_her_order(tmp_path):
         for node in nodes:
             hers = guest()
             number = id_of(answered(lambda: node.post("/orders", json=basket, headers=hers)).headers["Location"])
-            wait_until(lambda: node.get(f"/mypages/{number}", headers=hers).ok)
+            barrier(node)
+            assert node.get(f"/mypages/{number}", headers=hers).ok
             rows = map(json.loads, filter(None, node.lines(f"/mypages/{number}/events?follow=true", headers=hers)))
             assert next(rows)["status"] == "AwaitingPayment"
             assert [set_status(node, f"/orders/{number}", "OrderCanceled", headers=who).status_code for who in (guest(), hers)] == [404, 200]

@@ -10,7 +10,7 @@ from aiosmtpd.smtp import AuthResult
 
 from cafe import basket, open_cafe, sell, sell_to_a_guest
 from certificates import make_certificate
-from crema import all_rows, books_balance, free_port, nothing_under_way, run, set_status, wait_until
+from crema import DEADLINE_S, all_rows, await_log, barrier, books_balance, dead_letters, free_port, run, set_status
 from erasure import SMALL_FILES, answers_with, files_with, forget
 
 SYSTEM = "cafe"
@@ -34,7 +34,7 @@ class Mailbox:
 @pytest.fixture
 def post_office(make_node, request):
     def start(settings=None, scheme="smtp", **options):
-        server = Controller(Mailbox(), hostname="127.0.0.1", port=free_port(), ready_timeout=30, **options)
+        server = Controller(Mailbox(), hostname="127.0.0.1", port=free_port(), ready_timeout=DEADLINE_S, **options)
         server.start()
         request.addfinalizer(server.stop)
         node = make_node({"notify.adapter": "smtp", "notify.smtp.url": f"{scheme}://127.0.0.1:{server.port}",
@@ -48,34 +48,31 @@ def order(node, address, **more):
     return node.post("/orders", json=basket(paymentMethod="Cash", email=address, **more))
 
 
-def logged(node, text):
-    wait_until(lambda: any(text in file.read_text() for file in (node.data / "logs").iterdir()), what=f"'{text}' in the log")
-
-
 def test_a_guest_gets_her_receipt_and_ready_in_her_language_and_nobody_reads_her_address(post_office):
     box, node = post_office()
     number = sell_to_a_guest(node, basket(), email="kim@example.com", language="ko")
     for status in ("Receipted", "Made", "HandedOver"):
         assert set_status(node, f"/drinks/{number}", status).ok
-    nothing_under_way(node)
-    wait_until(lambda: len(box.mails) >= 2, what="two e-mails")
+    barrier(node)
     assert sorted(mail["Subject"] for mail in box.mails) == ["#1 영수증입니다", "#1 음료가 준비되었습니다"]
     for mail in box.mails:
         assert (mail["To"], mail["From"]) == ("kim@example.com", "cafe@example.com") and mail["Date"].datetime
         assert "coffee × 2: 1,000원" in mail.get_content()
     assert not any("kim@" in node.get(path).text for path in ("/orders", "/drinks", "/events", "/orders/1/trace"))
     sell(node, basket(), phoneNumber="01044445555")
-    logged(node, "01044445555")  # this customer gave no address
+    await_log(node, "01044445555")  # this customer gave no address
 
 
 def test_a_busy_server_gets_the_same_mail_again_and_an_unknown_mailbox_is_a_dead_letter(post_office):
     box, node = post_office()
     box.replies.append("451 Not now")
     order(node, "kim@example.com")
-    wait_until(lambda: len(box.mails) == 2, what="a second try")
+    barrier(node)
+    assert len(box.mails) == 2
     assert box.mails[0]["Message-ID"] == box.mails[1]["Message-ID"]
     order(node, "nobody@example.com")
-    [letter] = wait_until(lambda: node.get("/actuator/deadletters").json(), what="a dead letter")
+    barrier(node)
+    [letter] = dead_letters(node)
     assert "550" in letter["error"]
     for address in ("kim", "kim@", "Kim <kim@example.com>", "kim@example.com\n"):
         assert order(node, address).json()["field"] == "email"
@@ -91,14 +88,15 @@ def test_it_signs_in_over_tls(post_office, tmp_path, scheme):
     box, node = post_office({"notify.smtp.caFile": certificate, "notify.smtp.user": "cafe", "notify.smtp.password": "beans"}, scheme,
                             authenticator=lambda *told: signed_in.append(tuple(told[-1])) or AuthResult(success=True), **how)
     order(node, "kim@example.com")
-    wait_until(lambda: box.mails, what="an e-mail")
+    barrier(node)
+    assert len(box.mails) == 1
     assert signed_in == [(b"cafe", b"beans")]
 
 
 def test_a_server_without_tls_gets_nothing_where_tls_is_expected(post_office, tmp_path):
     box, node = post_office({"notify.smtp.caFile": make_certificate(tmp_path)[0]})
     order(node, "kim@example.com")
-    logged(node, "STARTTLS")
+    await_log(node, "STARTTLS")
     assert box.mails == []
 
 
@@ -114,7 +112,8 @@ def test_forgotten_guests_are_in_no_file_and_no_answer_and_get_no_mail(post_offi
     sell_to_a_guest(node, basket(), email="Nobody.Kimberly@example.com", note="no sugar")
     sell(node, basket(), email="nobody.kimberly@example.com", phoneNumber="01098765432", note="for Kimberly")
     sell_to_a_guest(node, basket(), {"Crema-Guest-Key": "5f" * 16}, email="waldemar@example.com", note="no sugar")
-    wait_until(lambda: len(box.mails) == 3 and node.get("/actuator/deadletters").json(), what="three e-mails and a dead letter")
+    barrier(node)
+    assert len(box.mails) == 3 and node.get("/actuator/deadletters").json()
     receipts = all_rows(node.restart(), "receipts")
     assert all("data.mdb, unpacked" in files_with(node.data, text) for text in theirs)
     assert answers_with(node, *theirs) >= {"/orders/1", "/drinks/1", "/mypages/3", "/events"}
@@ -122,7 +121,7 @@ def test_forgotten_guests_are_in_no_file_and_no_answer_and_get_no_mail(post_offi
     forget(node, "drink/1", "email=nobody.kimberly@example.com")
     box.mails.clear()
     assert all(set_status(node, f"/drinks/{number}", status).ok for number in range(1, 5) for status in ("Receipted", "Made"))
-    nothing_under_way(node)
+    barrier(node)
     assert [mail["To"] for mail in box.mails] == ["waldemar@example.com"]
     assert not files_with(node.data, *theirs) and not answers_with(node, *theirs)
     assert [drink.get("note") for _, drink in all_rows(node, "drinks")] == [None, None, None, "no sugar"]

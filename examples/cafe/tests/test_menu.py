@@ -60,7 +60,7 @@ def test_a_new_price_counts_at_every_node_once_it_is_answered(tmp_path):
         open_shop(nodes[0])
         coffee = add_product(nodes[0])
         for price, node in enumerate(nodes):
-            wait_until(lambda: (a := node.patch(f"/products/{coffee}", json={"price": won(price)})).ok and "Crema-Pending-Shards" not in a.headers, 60)
+            wait_until(lambda: (a := node.patch(f"/products/{coffee}", json={"price": won(price)})).ok and "Crema-Pending-Shards" not in a.headers)
             assert all(sells_at(nodes[price - shard], coffee, shard, price) for shard in range(3))
 
 
@@ -87,7 +87,7 @@ def test_an_export_has_the_time_zone_of_the_shop_while_its_microservice_is_down(
     sell(door, open_cafe(door, timeZone="Pacific/Chatham"))
     before = door.get("/orders", headers={"Accept": "text/csv"})
     system.nodes["shop"].kill9()
-    wait_until(lambda: system.down() == {"shop"}, what="the outage")
+    system.await_down("shop")
     during = door.get("/orders", headers={"Accept": "text/csv"})
     assert (during.status_code, during.text) == (200, before.text)
 
@@ -109,7 +109,7 @@ def test_the_menu_needs_no_shard_that_is_down(one_shard_on_each_node):
     for node, shard in [(n3, 2), (n1, 0)]:  # from its stored copy, and from that of another shard
         node.kill9()
         node.launch()
-        wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, 30, "its shard answers")
+        wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, "its shard answers")
         assert sells_at(node, 1, shard, 300)
         for path in ("/products", "/products/1"):
             found = answered(lambda: node.get(path))

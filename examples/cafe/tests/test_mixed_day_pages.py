@@ -7,7 +7,7 @@ from decimal import Decimal
 from playwright.sync_api import expect
 
 from cafe import WAIT, add_product, create, open_shop, sell, won
-from crema import REPOSITORY, all_rows, books_balance, set_status, wait_until
+from crema import REPOSITORY, all_rows, barrier, books_balance, set_status
 from paying_shop import PayingShop
 from people import sign_in
 from sql import exported
@@ -22,7 +22,8 @@ SALES, REFUNDS, TAX = 2 * LATTE + 3 * BOOK, 3 * LATTE + 2 * BOOK, 2 * 400 + 3 * 
 def pay_online(shop):
     number = create(shop.node, "/orders", {**BASKET, "paymentMethod": "Provider"}, WAIT)
     shop.sandbox.pay(shop.node.get(f"/orders/{number}").json()["paymentUrl"], returns=False)
-    wait_until(lambda: shop.node.get(f"/drinks/{number}").ok, what="the drink")
+    shop.barrier()
+    assert shop.node.get(f"/drinks/{number}").ok
     assert all(set_status(shop.node, f"/drinks/{number}", status).ok for status in ("Receipted", "Made"))
     return number
 
@@ -39,15 +40,16 @@ def live_the_day(shop, directory):
     assert node.post(f"/orders/{partly_refunded}/refund", json={"reason": "cold", "lines": [{"line": 0, "qty": 1}]}).ok
     assert node.post(f"/orders/{refunded_and_disputed}/refund", json={"reason": "cold"}).ok
     for number in (partly_refunded, refunded_and_disputed):
-        shop.wait_for(f"/checkouts/{number}", refundStatus="Succeeded")
+        shop.expect(f"/checkouts/{number}", refundStatus="Succeeded")
     for number in (disputed, refunded_and_disputed):
         shop.dispute(number)
         shop.resolve("Dispute", "Accept")
-        wait_until(lambda: not shop.open_items(), what="the item's end")
+        assert not shop.open_items()
     shop.sandbox.post("/sandbox/payments", json={"provider": "stripe", "reference": "invoice", "amount": 2500, "currency": "usd"})
     shop.reconcile()
     shop.resolve("UnmatchedPayment", "Accept")
-    wait_until(lambda: len(all_rows(node, "nonSales")) == 2, what="the last entry")
+    shop.barrier()
+    assert len(all_rows(node, "nonSales")) == 2
     books_balance(node)
     return token
 
@@ -62,7 +64,8 @@ def test_every_way_out_gives_the_same_figures(paying_node, sandbox, database, vi
     assert [(row["kind"], row["amt"]["amount"]) for _, row in all_rows(node, "nonSales")] == [("Loss", -LATTE - BOOK), ("OtherCurrency", 2500)]
     closing = {"day": till["day"], "cashCounted": won(LATTE + BOOK)}
     assert node.post("/tills/1/close", json=closing, headers=WAIT).ok
-    assert [day["cashDifference"] for _, day in wait_until(lambda: all_rows(node, "closedDays"))] == [won(0)]
+    barrier(node)
+    assert [day["cashDifference"] for _, day in all_rows(node, "closedDays")] == [won(0)]
 
     page = sign_in(visit(node, f"report/{till['yyyymm']}"), token)
     expect(page.get_by_role("definition").nth(2)).to_have_text(f"₩{TAX:,}")
@@ -91,4 +94,4 @@ def test_every_way_out_gives_the_same_figures(paying_node, sandbox, database, vi
     assert answers["Products that are bought together"] == [("book", "latte", 5)]
 
     copied = "SELECT sum((amt->>'amount')::int)::int AS sales, sum((tax->>'amount')::int)::int AS tax FROM cafe.receipts"
-    wait_until(lambda: database.ask(copied) == [{"sales": SALES, "tax": TAX}], 30, "the copy")
+    assert database.ask(copied) == [{"sales": SALES, "tax": TAX}]

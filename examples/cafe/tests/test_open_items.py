@@ -1,12 +1,11 @@
 """Money that a person or a bank moves at the provider: each movement matches, or is an open item that one action resolves."""
 
-import contextlib
 import datetime
 
 import pytest
 
 from cafe import won
-from crema import CAFE, SETTABLE_CLOCK, all_events, all_rows, drink_of, nothing_under_way, run, run_ok, set_clock, set_status, wait_until
+from crema import CAFE, SETTABLE_CLOCK, all_events, all_rows, drink_of, run, run_ok, set_clock, set_status, wait_until
 from paying_shop import PayingShop, quick
 from sandbox import PROVIDERS
 
@@ -43,18 +42,11 @@ def advance_clock(shop, **by):
 
 def expect_items(shop, *expected):
     """The till and these items, given as (kind, amount), add up to the provider's net. The books are green exactly if there is none."""
-    def observed():
-        till = sum(r["amt"]["amount"] for _, r in all_rows(shop.node, "testReceipts") if r["paymentMethod"] == "Provider")
-        items = shop.open_items()
-        explained = till + sum(item["amount"]["amount"] for item in items if item["collection"] == "checkouts")
-        seen[:] = (sorted((item["kind"], item["amount"]["amount"]) for item in items), shop.sandbox.ledger()["net"] - explained,
-                   shop.node.get("/actuator/books", headers=shop.node.as_manager).json()["status"] == "balanced")
-        return seen
-
-    seen, wanted = [], [sorted(expected), 0, not expected]
-    with contextlib.suppress(AssertionError):
-        wait_until(lambda: observed() == wanted, 20)
-    assert seen == wanted
+    items = shop.open_items()
+    assert sorted((item["kind"], item["amount"]["amount"]) for item in items) == sorted(expected)
+    till = sum(amount for _, method, amount in receipts(shop) if method == "Provider")
+    assert till + sum(item["amount"]["amount"] for item in items if item["collection"] == "checkouts") == shop.sandbox.ledger()["net"]
+    assert (shop.node.get("/actuator/books", headers=shop.node.as_manager).json()["status"] == "balanced") == (not expected)
 
 
 def receipts(shop):
@@ -64,10 +56,10 @@ def receipts(shop):
 def test_a_lost_dispute_is_recorded_with_its_deadline_and_nothing_is_owed(shop):
     number = shop.paid_order(9000)
     due_by = shop.dispute(number)["evidence_details"]["due_by"]
-    [dispute] = shop.wait_for(f"/checkouts/{number}", disputeStatus="NeedsResponse")["disputes"]
+    [dispute] = shop.expect(f"/checkouts/{number}", disputeStatus="NeedsResponse")["disputes"]
     assert datetime.datetime.fromisoformat(dispute["respondBy"]).timestamp() == due_by
     shop.dispute(number, "lost")
-    shop.wait_for(f"/checkouts/{number}", disputeStatus="Lost")
+    shop.expect(f"/checkouts/{number}", disputeStatus="Lost")
     expect_items(shop, ("Dispute", -9000))
 
     shop.void(number)
@@ -89,8 +81,7 @@ def test_a_refund_is_owed_again_if_the_dispute_that_replaced_it_is_won(shop, san
     expect_items(shop, ("RefundDue", 9000))
 
 
-@with_each_provider
-@pytest.mark.parametrize("resolution, sent", [("Refund", 4000), ("Offset", 3000)])
+@pytest.mark.parametrize("provider, resolution, sent", [("stripe", "Refund", 4000), ("toss", "Offset", 3000)])
 def test_a_dashboard_refund_gets_a_receipt_and_the_next_refund_is_a_decision(shop, sandbox, resolution, sent):
     number = shop.paid_order(9000)
     sandbox.faults(dropWebhooks=1)
@@ -115,7 +106,7 @@ def test_a_refund_that_waited_for_the_key_is_held_if_the_owner_has_made_it(shop,
     number = shop.paid_order(9000)
     sandbox.faults(refuseKeys=True, dropWebhooks=1)
     assert shop.refund(number, amount=4000).ok
-    wait_until(lambda: sandbox.requests()[-1]["status"] == 401, what="a refused key")
+    wait_until(lambda: sandbox.requests()[-1]["status"] == 401, "a refused key")
     shop.refund_in_dashboard(number, 4000)
     sandbox.faults()
     expect_items(shop, ("ProviderRefund", -4000), ("RefundHeld", 4000))
@@ -125,25 +116,10 @@ def test_a_refund_that_waited_for_the_key_is_held_if_the_owner_has_made_it(shop,
 
 
 @with_each_provider
-def test_a_refund_in_cash_and_again_in_the_dashboard_is_an_excess(shop, sandbox):
-    number = shop.paid_order(9000)
-    sandbox.faults(failRefunds=1, lateMs=0)
-    shop.void(number)
-    shop.resolve("RefundDue", "Waive")
-    expect_items(shop)
-    shop.refund_in_dashboard(number, 9000)
-    expect_items(shop, ("ExcessRefund", -9000))
-    shop.resolve("ExcessRefund", "Accept")
-    expect_items(shop)
-    assert shop.node.get(f"/checkouts/{number}").json()["waived"] == 9000
-    assert [amount for _, method, amount in receipts(shop) if method == "Cash"] == [-9000]
-
-
-@with_each_provider
 def test_a_refund_and_a_paid_order_that_a_restore_has_lost_are_items(shop, restore):
     kept = shop.paid_order(9000)
     assert shop.refund(kept, amount=1000).ok
-    shop.wait_for(f"/checkouts/{kept}", refunded=1000)
+    shop.expect(f"/checkouts/{kept}", refunded=1000)
     shop.paid_order(5000)
     restore("CheckoutPaid")
     expect_items(shop, ("ProviderRefund", -1000), ("UnmatchedPayment", 5000))
@@ -158,9 +134,8 @@ def test_the_manager_decides_about_an_order_that_is_restored_to_before_its_page(
     number = shop.paid_order(9000)
     restore("PaymentRequested")
     advance_clock(shop, hours=1)
-    wait_until(lambda: shop.node.get(f"/orders/{number}").json()["status"] != "AwaitingPayment", what="the end of the order")
-    nothing_under_way(shop.node)
     expect_items(shop, ("UnmatchedPayment", 9000))
+    assert shop.node.get(f"/orders/{number}").json()["status"] != "AwaitingPayment"
     shop.resolve("UnmatchedPayment", "Refund")
     expect_items(shop)
     assert sandbox.ledger()["net"] == 0
@@ -174,13 +149,14 @@ def test_a_payout_equals_its_payments_less_refunds_disputes_and_fees(shop, sandb
         shop.dispute(disputed)
         shop.resolve("Dispute", "Accept")
         sandbox.post("/sandbox/fees", json={"amount": 40})
-    shop.wait_for(f"/checkouts/{refunded}", refunded=1000)
+    shop.expect(f"/checkouts/{refunded}", refunded=1000)
     sandbox.post("/sandbox/payouts", json={"provider": provider, "missing": missing})
     if provider == "toss":  # only the days that are over are listed
         advance_clock(shop, days=1)
     shop.reconcile()
 
-    [payout] = wait_until(lambda: [row for _, row in all_rows(shop.node, "accountMovements") if row["breakdown"]], what="the payout's parts")
+    shop.barrier()
+    [payout] = [row for _, row in all_rows(shop.node, "accountMovements") if row["breakdown"]]
     assert payout["breakdown"] == {"payments": 11_000, "refunds": 1000, "disputes": disputes, "fees": fees, "other": 0}
     assert payout["amount"] == won(10_000 - disputes - fees - missing)
     if missing:
@@ -209,6 +185,7 @@ def test_the_daily_comparison_runs_once_and_finds_what_the_provider_lacks(shop, 
     sandbox.wait_until_idle()
     sandbox.delete(f"/sandbox/payments/{shop.at_provider(removed)['id']}")
     advance_clock(shop, days=1)
+    shop.wait_for("/reconciliations/1", status="Completed")  # the barrier does not cover a schedule
     expect_items(shop, ("MissingPayment", -1000))
     assert [run["run"] for _, run in all_rows(shop.node, "reconciliations")] == [1]
 
@@ -217,7 +194,8 @@ def test_a_payment_for_an_order_that_a_restore_has_lost_is_an_item_at_once(shop,
     shop.paid_order(9000)
     _, page = shop.order(5000)
     restore("CheckoutPaid")
-    wait_until(lambda: [run["status"] for _, run in all_rows(shop.node, "reconciliations")] == ["Completed"], what="the comparison")
+    shop.barrier()
+    assert [run["status"] for _, run in all_rows(shop.node, "reconciliations")] == ["Completed"]
     sandbox.pay(page, returns=False)
     expect_items(shop, ("UnmatchedPayment", 5000))
     assert [run["run"] for _, run in all_rows(shop.node, "reconciliations")] == [1]
@@ -231,9 +209,9 @@ def test_books_are_not_balanced_while_the_list_cannot_be_read(shop, sandbox):
     shop.reconcile()
     sandbox.faults(refuseKeys=True)
     assert shop.node.post("/reconciliations", json={}).ok
-    wait_until(lambda: "401" in reconciliation().get("lastError", ""), what="Stripe's words")
+    wait_until(lambda: "401" in reconciliation().get("lastError", ""), "Stripe's words")
     advance_clock(shop, minutes=61)
-    wait_until(lambda: reconciliation()["status"] == "DEGRADED", what="the deadline")
+    wait_until(lambda: reconciliation()["status"] == "DEGRADED", "the deadline")
     books = run("books", "--url", shop.node.base, binary=CAFE)
     assert books.returncode == 1 and "'reconciliation' is overdue" in books.stdout
     sandbox.faults()

@@ -158,6 +158,6 @@ def test_the_owner_has_a_guest_forgotten(make_node, visit, check_accessibility):
         staff.button(page, "Save a copy").tap()
     assert "for Kim" in download.value.path().read_text()
     staff.button(page, "Forget this person").tap()
-    expect(page.get_by_role("cell", name="Forgotten")).to_be_visible(timeout=30_000)
+    expect(page.get_by_role("cell", name="Forgotten")).to_be_visible()
     check_accessibility(page)
     assert "note" not in node.get("/drinks/1").json()

@@ -3,7 +3,7 @@
 import pytest
 
 from cafe import WAIT, create, open_cafe
-from crema import books_balance, drink_of, id_of, mypages, set_status, total, wait_until
+from crema import books_balance, drink_of, id_of, mypages, set_status, total
 from people import People
 from sandbox import PROVIDERS
 
@@ -26,7 +26,8 @@ def test_an_order_is_paid_then_voided_and_refunded(paying_node, sandbox, provide
 
     assert set_status(node, f"/orders/{number}", "OrderCanceled").status_code == 409
     assert node.post(f"/orders/{number}/void", json={"reason": "Wrong order"}).ok
-    wait_until(lambda: mypages(node, phone)[0].get("refund") == "Refunded", what="the refund")
+    sandbox.barrier(node)
+    assert mypages(node, phone)[0].get("refund") == "Refunded"
     assert (sandbox.ledger()["charges"], sandbox.ledger()["net"]) == (1, 0)
     assert books_balance(node)["money"]["right"]["sum"] == 0
 

@@ -7,8 +7,8 @@ import pytest
 import requests
 import staff
 from cafe import open_cafe
-from chromium import TOUCH
-from crema import drink_of, total, wait_until
+from chromium import TOUCH, expect_change
+from crema import DEADLINE_S, barrier, drink_of, total
 from paying_shop import PayingShop
 from playwright.sync_api import expect
 
@@ -70,7 +70,8 @@ def test_staff_take_cash_after_a_decline(paying_cafe, sandbox, visit):
     staff.take_payment(visit(node, "counter"), 1)
     expect(card(page).locator("[aria-current=step]")).to_contain_text("Ordered")
     expect(card(page)).not_to_contain_text("Test mode")
-    wait_until(lambda: sandbox.payments()[0]["status"] == "expired", what="a closed payment page")
+    sandbox.barrier(node)
+    assert sandbox.payments()[0]["status"] == "expired"
 
 
 def test_the_owner_reads_a_refusal_and_checks_the_account(paying_cafe, sandbox, visit, check_accessibility):
@@ -120,14 +121,17 @@ def test_she_closes_the_tab_and_pays_later(paying_cafe, sandbox, visit, check_ac
     expect(card(page)).to_contain_text("We have given you ₩150 back")
 
 
+@pytest.mark.timed
 def test_a_payment_after_the_expiry_is_given_back_in_korean(paying_cafe, sandbox, visit, check_accessibility):
     node = paying_cafe("stripe", {"payment.expiryMs": 10_000})
     sandbox.faults(lateMs=600_000)
     page = visit(node, "shop", language="ko", **TOUCH)
-    order(page)
+    with expect_change(page):
+        order(page)
     # Not in the browser, which may be slower than the expiry.
-    payment_url = wait_until(lambda: node.get("/orders/1").json().get("paymentUrl"))
-    assert requests.post(payment_url, data={"outcome": "late"}, allow_redirects=False, timeout=30).ok
+    barrier(node)
+    payment_url = node.get("/orders/1").json()["paymentUrl"]
+    assert requests.post(payment_url, data={"outcome": "late"}, allow_redirects=False, timeout=DEADLINE_S).ok
     page.wait_for_url(f"{sandbox.base}/**")
     page.goto(f"{node.base}/ui/order?number=1")
     expect(card(page)).to_contain_text("주문이 만료되었어요")
@@ -135,7 +139,7 @@ def test_a_payment_after_the_expiry_is_given_back_in_korean(paying_cafe, sandbox
     expect(card(page)).to_contain_text("주문이 종료된 뒤에 결제되었어요. ₩500 환불이 완료되었어요")
     assert sandbox.ledger()["net"] == 0 and total(node, "drinks") == 0
 
-    [refund] = wait_until(lambda: sandbox.payments()[0]["refunds"])
+    [refund] = sandbox.payments()[0]["refunds"]
     sandbox.post(f"/sandbox/refunds/{refund['id']}/fail")
     expect(card(page)).to_contain_text("환불에 실패했어요")
     assert fits_a_phone(page)

@@ -17,7 +17,7 @@ import requests
 
 from cafe import Vouchers, won
 from cluster import Cluster, back_up
-from crema import CAFE, all_rows, books_balance, id_of, run_ok, wait_until
+from crema import CAFE, DEADLINE_S, all_rows, books_balance, id_of, run_ok, wait_until
 from paying_shop import quick
 from sandbox import PROVIDERS, Sandbox
 
@@ -35,7 +35,6 @@ FAULTS = {
 # Customer behaviors, used in rotation. All but the last one pay.
 PLANS = ["pay"] * 9 + ["close the tab"] * 3 + ["void"] * 3 + ["cancel while paying", "refund a part", "decline first", "pay late", "walk away"]
 PART = 300
-DEADLINE_S = 120
 
 
 class Shop:
@@ -66,7 +65,7 @@ class Shop:
     def start(self):
         for node in self.nodes:
             node.launch()
-        self.cluster.wait_for_members(self.cluster.nodes, DEADLINE_S)
+        self.cluster.wait_for_members(self.cluster.nodes)
         self.vouchers = self.vouchers or Vouchers(self.nodes[0])
 
     def ask(self, method, path, **options):
@@ -79,21 +78,21 @@ class Shop:
             is_passing = answer.status_code in (503, 504) or answer.status_code == 409 and "Retry-After" in answer.headers
             return None if is_passing or "Crema-Missing-Shards" in answer.headers else [answer]
 
-        return wait_until(answered, DEADLINE_S, f"an answer to {method} {path}", pause_s=0.05)[0]
+        return wait_until(answered, f"an answer to {method} {path}", pause_s=0.05)[0]
 
     def order_when(self, number, condition):
         def found():
             order = self.ask("GET", f"/orders/{number}", headers={"Prefer": "wait=5"}).json()
             return (order["status"] != "AwaitingPayment" or condition(order)) and order
 
-        return wait_until(found, DEADLINE_S, f"order {number} goes on", pause_s=0.2)
+        return wait_until(found, f"order {number} goes on", pause_s=0.2)
 
     def cancel(self, number):
         answer = self.ask("PATCH", f"/orders/{number}", json={"status": "OrderCanceled"})
         assert answer.status_code in (200, 409), answer.text
 
     def void(self, number):
-        wait_until(lambda: self.ask("GET", f"/drinks/{number}").ok, DEADLINE_S, f"drink {number}")
+        wait_until(lambda: self.ask("GET", f"/drinks/{number}").ok, f"drink {number}")
         answer = self.ask("POST", f"/orders/{number}/void", json={"reason": "Wrong order"})
         assert answer.status_code in (200, 409), answer.text
 
@@ -102,7 +101,7 @@ class Shop:
         answer = self.sandbox.session.post(page, data={"outcome": outcome}, allow_redirects=False, timeout=DEADLINE_S)
         if answer.is_redirect and returns:
             try:
-                self.sandbox.session.get(answer.headers["Location"], allow_redirects=False, timeout=5)
+                self.sandbox.session.get(answer.headers["Location"], allow_redirects=False, timeout=DEADLINE_S)
             except requests.RequestException:
                 pass  # that node is down
         return answer.status_code != 409
@@ -147,7 +146,7 @@ class Shop:
             except KeyError:  # a 503 while a shard's leader changes
                 return None
 
-        return wait_until(read, DEADLINE_S, f"the list of {collection}")[0]
+        return wait_until(read, f"the list of {collection}")[0]
 
     def come_to_rest(self):
         """Waits until nothing is in flight. As a manager, refunds what is due or has no order, and accepts lost refunds."""
@@ -163,7 +162,7 @@ class Shop:
             return not any(c["status"] in ("Opening", "Open", "Expiring") or c["refundStatus"] in ("Pending", "Failed") or c["openItems"]
                            for c in self.rows("checkouts").values())
 
-        wait_until(is_at_rest, DEADLINE_S, "rest", pause_s=0.25)
+        wait_until(is_at_rest, "rest", pause_s=0.25)
 
     def reconcile(self):
         self.ask("POST", "/reconciliations", json={})
@@ -173,7 +172,7 @@ class Shop:
         def ended():
             return [r["status"] for r in self.rows("reconciliations").values() if r["status"] != "Running"]
 
-        assert wait_until(ended, 5 * DEADLINE_S, "the end of the reconciliation", pause_s=0.1) == ["Completed"]
+        assert wait_until(ended, "the end of the reconciliation", deadline_s=5 * DEADLINE_S, pause_s=0.1) == ["Completed"]
 
 
 def differences(shop):
@@ -205,7 +204,7 @@ def assert_agreement(shop, when):
     shop.come_to_rest()
     shop.reconcile()  # it finds the refunds that failed later, and whose webhooks were dropped
     shop.come_to_rest()
-    books_balance(shop.nodes[0], DEADLINE_S)
+    books_balance(shop.nodes[0])
     found = differences(shop)
     assert not found, f"{len(found)} differences {when}:\n" + "\n".join(found[:5])
     assert shop.ask("GET", "/actuator/deadletters").json() == []
@@ -231,7 +230,7 @@ def serve_while_nodes_are_killed(shop, orders, rng):
                     assert not one.done(), one.result()
                 return shop.sandbox.get("/sandbox/ledger?totals").json()["charges"] >= share * orders
 
-            wait_until(reached, 2 * DEADLINE_S, f"{share:.0%} of the charges", pause_s=0.05)
+            wait_until(reached, f"{share:.0%} of the charges", deadline_s=2 * DEADLINE_S, pause_s=0.05)
 
         try:
             for kill in range(kills):
@@ -241,7 +240,7 @@ def serve_while_nodes_are_killed(shop, orders, rng):
                 is_over.wait(rng.uniform(0, 1 if kill % 4 < 3 else FAULTS["keyLifetimeMs"] / 1000))  # the downtime; not a wait for a result
                 moment = datetime.datetime.now(datetime.UTC)
                 node.start()
-                shop.cluster.wait_for_members(shop.cluster.nodes, DEADLINE_S)
+                shop.cluster.wait_for_members(shop.cluster.nodes)
             charges = shop.sandbox.get("/sandbox/ledger?totals").json()["charges"]
             wait_for_charges(max(1, (charges + len(PLANS)) / orders))
         finally:
@@ -269,7 +268,7 @@ def test_the_ledger_and_the_books_agree_to_the_won(tmp_path, rng, request, provi
             shop.restore(tmp_path / "backup", moment)
             shop.start()
             shop.wait_for_reconciliation()
-            wait_until(lambda: all(s["state"] == "running" for s in shop.ask("GET", "/actuator/calls").json()["services"]), DEADLINE_S, "calls resume")
+            wait_until(lambda: all(s["state"] == "running" for s in shop.ask("GET", "/actuator/calls").json()["services"]), "calls resume")
             shop.serve(0)  # reuses the number of a lost order
             shop.come_to_rest()
             lost = [checkout for checkout in shop.rows("checkouts").values() if checkout["status"] == "Unmatched"]

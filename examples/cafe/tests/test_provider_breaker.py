@@ -2,8 +2,8 @@
 
 import pytest
 
-from cafe import open_cafe
-from crema import REPOSITORY, all_rows, books_balance, drink_of, id_of, total, wait_until
+from cafe import WAIT, open_cafe
+from crema import REPOSITORY, all_rows, barrier, books_balance, drink_of, id_of, total, wait_until
 
 SYSTEM = "cafe"
 CONFIG = REPOSITORY / "examples/cafe/config/provider-breaker.json"
@@ -13,6 +13,7 @@ def circuit(node):
     return node.get("/actuator/circuitbreakers").json()["circuitBreakers"]["stripe"]["state"]
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("fault", [{"delayMs": 1000}, {"fail": 1}], ids=["slow", "failing"])
 def test_customers_are_told_to_try_later_until_the_provider_is_well(paying_node, sandbox, fault):
     node = paying_node("stripe", {"stripe.bulkhead.openMs": 1000}, config=CONFIG)
@@ -26,17 +27,18 @@ def test_customers_are_told_to_try_later_until_the_provider_is_well(paying_node,
         taken.append(id_of(answer.headers["Location"]))
         return None
 
-    [refused] = wait_until(refusal, 30, "a refused order")
+    [refused] = wait_until(refusal, "a refused order")
     assert refused.status_code == 503 and "Retry-After" in refused.headers
     assert "circuit is open" in refused.json()["detail"] and refused.json()["outcome"] == "not-done"
     assert total(node, "orders") == len(taken) and total(node, "drinks") == 0 and sandbox.ledger()["charges"] == 0
 
     sandbox.faults()
-    wait_until(lambda: circuit(node) == "CLOSED", 30, "a closed circuit")
-    wait_until(lambda: all("paymentUrl" in order for _, order in all_rows(node, "orders")), 30, "a page for each order that was taken")
+    barrier(node)
+    assert circuit(node) == "CLOSED"
+    assert all("paymentUrl" in order for _, order in all_rows(node, "orders"))
     assert len(sandbox.payments()) == len(taken), "a repeated call made a second page"
     assert refusal() is None
     for number in (taken[0], taken[-1]):
-        sandbox.pay(node.get(f"/orders/{number}", headers={"Prefer": "wait=10"}).json()["paymentUrl"])
+        sandbox.pay(node.get(f"/orders/{number}", headers=WAIT).json()["paymentUrl"])
         drink_of(node, number)
     assert sandbox.ledger()["net"] == books_balance(node)["money"]["left"]["sum"] == 2000

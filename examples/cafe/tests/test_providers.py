@@ -3,7 +3,7 @@
 import pytest
 
 from cafe import won
-from crema import books_balance, by_order, drink_of, total, wait_until
+from crema import barrier, books_balance, by_order, drink_of, total
 from paying_shop import PayingShop, quick
 from sandbox import PROVIDERS
 
@@ -30,7 +30,7 @@ def test_only_a_paid_order_makes_a_drink(open_shop, sandbox):
 
     returned = sandbox.pay(page)
     assert returned.status_code == 303 and returned.headers["Location"].startswith(shop.node.base + "/ui/")
-    assert "paymentUrl" not in shop.wait_for(f"/orders/{number}", status="Ordered")
+    assert "paymentUrl" not in shop.expect(f"/orders/{number}", status="Ordered")
     drink_of(shop.node, number)
     assert shop.money(number) == (4500, 0)
     books_balance(shop.node)
@@ -52,9 +52,9 @@ def test_a_payment_waits_while_the_orders_are_stopped(open_shop, sandbox):
     number, page = shop.order()
     shop.node.context("order").stop()
     sandbox.pay(page)
-    shop.wait_for(f"/checkouts/{number}", status="Paid")
+    shop.expect(f"/checkouts/{number}", status="Paid")
     shop.node.context("order").start()
-    shop.wait_for(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{number}", status="Ordered")
     assert shop.money(number) == (1000, 0)
 
 
@@ -62,14 +62,17 @@ def test_after_a_decline_the_customer_can_try_again(open_shop, sandbox):
     shop = open_shop()
     number, page = shop.order()
     sandbox.pay(page, "decline")
-    again = wait_until(lambda: (payment := shop.at_provider(number))["status"] == "open" and payment["url"], what="an open page")
-    shop.wait_for(f"/orders/{number}", status="AwaitingPayment", paymentUrl=again)
+    shop.barrier()
+    payment = shop.at_provider(number)
+    again = payment["url"]
+    assert payment["status"] == "open"
+    shop.expect(f"/orders/{number}", status="AwaitingPayment", paymentUrl=again)
     sandbox.pay(again)
-    shop.wait_for(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{number}", status="Ordered")
     assert sandbox.ledger()["charges"] == 1
 
 
-@pytest.mark.every_layout
+@pytest.mark.timed
 def test_an_unpaid_order_expires_and_a_late_payment_is_given_back(open_shop, sandbox, provider):
     # Toss's late payment is a slow confirmation. The order waits for that until its result is unknown.
     shop = open_shop({"payment.expiryMs": 2500, "toss.repeatableForMaxMs": 1000, "toss.unknownAfterMs": 1000})
@@ -93,12 +96,12 @@ def test_a_refund_in_part_and_then_a_void_return_the_price_once(open_shop):
     shop = open_shop()
     number = shop.paid_order(3000)
     assert shop.refund(number, amount=1000).ok
-    shop.wait_for(f"/checkouts/{number}", refunded=1000)
+    shop.expect(f"/checkouts/{number}", refunded=1000)
     assert shop.money(number) == (3000, 1000)
     assert shop.refund(number, amount=2001).status_code in (409, 422)
 
     shop.void(number)
-    shop.wait_for(f"/orders/{number}", status="OrderCanceled", refund="Refunded", refundAmt=won(3000))
+    shop.expect(f"/orders/{number}", status="OrderCanceled", refund="Refunded", refundAmt=won(3000))
     assert [refund["amount"] for refund in shop.at_provider(number)["refunds"]] == [1000, 2000]
     books_balance(shop.node)
 
@@ -109,14 +112,15 @@ def test_a_refund_that_fails_stays_due_until_a_manager_retries_it(open_shop, san
     sandbox.faults(failRefunds=1)
     shop.void(number)
     if provider == "stripe":  # Toss refuses at once
-        shop.wait_for(f"/orders/{number}", refund="Refunded")
+        barrier(shop.node)  # not the sandbox's, since the failure is pending there
+        assert shop.node.get(f"/orders/{number}").json()["refund"] == "Refunded"
         sandbox.settle()
-    shop.wait_for(f"/orders/{number}", refund="Failed")
+    shop.expect(f"/orders/{number}", refund="Failed")
     assert shop.money(number) == (1000, 0)
 
     sandbox.faults()
     shop.resolve("RefundDue", "Refund")
-    shop.wait_for(f"/orders/{number}", refund="Refunded")
+    shop.expect(f"/orders/{number}", refund="Refunded")
     assert shop.money(number) == (1000, 1000)
     books_balance(shop.node)
 

@@ -11,7 +11,7 @@ import pytest
 
 from cafe import GUEST, add_product, basket, create, open_shop, sell
 from cluster import leader_of_three_shards
-from crema import SETTABLE_CLOCK, id_of, make_random, set_clock, wait_until
+from crema import SETTABLE_CLOCK, barrier, id_of, make_random, set_clock
 from sql import duckdb
 
 SYSTEM = "cafe"
@@ -46,7 +46,8 @@ def sell_for_days(node, rng):
                   for product, price in rng.choices(menu, k=70)]
         with ThreadPoolExecutor(10) as tills:
             numbers += tills.map(lambda body: sell(node, body), bodies)
-    wait_until(lambda: [row["orders"] for row in node.get("/dailySales/search/sum").json()] == [len(numbers)], what="the report")
+    barrier(node)
+    assert [row["orders"] for row in node.get("/dailySales/search/sum").json()] == [len(numbers)]
     numbers += [create(node, "/orders", basket(product, 1, price), GUEST) for product, price in menu[:2]]
     return [{**node.get(f"/orders/{number}").json(), "id": number} for number in numbers]
 

@@ -6,7 +6,7 @@ import io
 
 from cafe import add_product, basket, open_cafe, open_shop, sell, won
 from cluster import leader_of_three_shards
-from crema import SETTABLE_CLOCK, drink_of, set_clock, wait_until
+from crema import SETTABLE_CLOCK, barrier, drink_of, set_clock
 
 SYSTEM = "cafe"
 SUMS = "/dailySales/search"
@@ -22,7 +22,8 @@ def test_the_report_adds_up_the_orders_of_all_shards(tmp_path):
         cakes = basket(add_product(node, "=cake", 1100, taxRate=10), 2, 1100)
         orders = [sell(node, cakes, phoneNumber=f"0103000000{n}") for n in range(6)]
         assert node.post(f"/orders/{drink_of(node, orders[0])}/void", json={"reason": "Wrong order"}).ok
-        wait_until(lambda: [row["cancels"] for row in node.get(f"{SUMS}/sum").json()] == [1], what="the void")
+        barrier(node)
+        assert [row["cancels"] for row in node.get(f"{SUMS}/sum").json()] == [1]
         [best] = node.get(f"{SUMS}/sumByProduct?sort=qty,desc&size=1").json()
         assert best == {"id": 1, "day": None, "productName": "=cake", "orders": 5, "qty": 10, "sumAmt": won(11000), "cancels": 1,
                         "refunds": won(2200), "tax": won(1000), "net": won(10000), "taxRate": None, "paymentMethod": None}
@@ -36,7 +37,8 @@ def test_a_sum_has_any_number_of_rows_and_a_limited_number_of_groups(make_node):
     open_shop(node)
     for n in range(101):
         sell(node, basket(add_product(node, f"tea {n}")))
-    wait_until(lambda: sums(node, "sum?day[gte]=2021-01-01") == [101_000], what="a sum of 101 rows")
+    barrier(node)
+    assert sums(node, "sum?day[gte]=2021-01-01") == [101_000]
     assert sums(node, "sum?orders=101") == [101_000]
     for indexed in ("status=PaymentFailed", "refund=Failed", "day=2021-01-01"):
         assert node.get(f"/orders?{indexed}").json()["page"]["totalElements"] == 0
@@ -52,7 +54,8 @@ def test_sums_cover_a_range_over_the_end_of_a_month(make_node):
     for n, noon in enumerate(noons):
         set_clock(node, noon)
         sell(node, basket(qty=2**n))
-    wait_until(lambda: sums(node, "sum") == [7500], what="the report")
+    barrier(node)
+    assert sums(node, "sum") == [7500]
     days = f"day[gt]={noons[0]:%F}&day[lte]={first:%F}"
     assert (sums(node, f"sumByDay?{days}"), sums(node, f"sumByProduct?{days}")) == ([1000, 2000], [3000])
 

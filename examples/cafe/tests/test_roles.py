@@ -16,7 +16,7 @@ MENU = {"shops", "products", "pictures"}
 def roles(make_node, tmp_path):
     """A node that has sold to the customer, and the headers of each role."""
     people = People(tmp_path)
-    node = make_node(people.settings)
+    node = make_node({**people.settings, "http.managementToken": "operator"})
     headers = {role: {"Authorization": "Bearer " + people.token(role, phoneNumber=PHONE)} for role in ("customer", "display", "barista", "manager")}
     node.session.headers.update(headers["manager"])
     drink_of(node, sell(node, open_cafe(node), phoneNumber=PHONE))

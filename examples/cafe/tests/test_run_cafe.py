@@ -8,7 +8,7 @@ import subprocess
 import pytest
 import requests
 
-from crema import CAFE, REPOSITORY, Node, all_rows, free_port, run, wait_until
+from crema import CAFE, DEADLINE_S, REPOSITORY, Node, all_rows, await_log, free_port, run, wait_until
 from paying_shop import PayingShop
 from sandbox import PROGRAM, Sandbox
 
@@ -36,7 +36,7 @@ def run_sh(tmp_path):
                                                  cwd=tmp_path, stdout=out, stderr=out, start_new_session=True,
                                                  env={**environment, "CREMA_SANDBOX_LISTEN": f"127.0.0.1:{shop.sandbox.port}"})
         groups.append(shop.node.process.pid)
-        wait_until(lambda: "another terminal" in shop.node.tail() or shop.node.process.poll() is not None, 30, "the first commands")
+        wait_until(lambda: "another terminal" in shop.node.tail() or shop.node.process.poll() is not None, "the first commands")
         return shop
 
     yield start
@@ -47,7 +47,7 @@ def run_sh(tmp_path):
 
 def listens(sandbox):
     try:
-        return requests.get(sandbox.base + "/sandbox/health", timeout=5).ok
+        return requests.get(sandbox.base + "/sandbox/health", timeout=DEADLINE_S).ok
     except requests.ConnectionError:
         return False
 
@@ -56,13 +56,13 @@ def press_ctrl_c(shop):
     shop.node.session.close()
     os.killpg(shop.node.process.pid, signal.SIGINT)
     assert shop.node.wait_for_exit() == 0
-    wait_until(lambda: not listens(shop.sandbox), what="the end of the sandbox")
+    wait_until(lambda: not listens(shop.sandbox), "the end of the sandbox")
 
 
 def type_first_commands(shop):
     """Runs the printed commands that send something. Returns the number of their order, and the order."""
     commands = [line for line in shop.node.output.read_text().splitlines() if "--json" in line]
-    subprocess.run(["bash", "-ec", "\n".join(commands)], check=True, timeout=30)
+    subprocess.run(["bash", "-ec", "\n".join(commands)], check=True, timeout=DEADLINE_S)
     [(number, order)] = all_rows(shop.node, "orders")
     return number, order
 
@@ -77,7 +77,8 @@ def test_the_first_commands_sell_in_an_empty_cafe_and_are_not_offered_again(run_
 
 def test_the_sandbox_outlives_a_kill_and_ends_with_ctrl_c(run_sh):
     shop = run_sh("--payments", "stripe")
-    assert f"{shop.sandbox.base}/sandbox/ledger" in wait_until(lambda: "no money moves" in shop.node.tail() and shop.node.tail())
+    await_log(shop.node, "no money moves")
+    assert f"{shop.sandbox.base}/sandbox/ledger" in shop.node.tail()
     assert run("fault", "add", "drink", "--kind", "throw", "--url", shop.node.base, binary=CAFE).returncode == 0  # the kill removes it
     number, order = type_first_commands(shop)
     shop.node.kill9()
@@ -104,7 +105,7 @@ def test_with_a_key_no_sandbox_starts_and_neither_gets_the_data_of_the_other(run
 
     number, order = type_first_commands(run_sh("--payments", "toss"))
     shop.sandbox.pay(order["paymentUrl"])
-    shop.wait_for(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{number}", status="Ordered")
     press_ctrl_c(shop)
     assert run_sh(*with_key).node.wait_for_exit() == 2 and "--data data/toss" in shop.node.tail()
 
@@ -118,5 +119,5 @@ def test_with_a_key_no_sandbox_starts_and_neither_gets_the_data_of_the_other(run
     (["hotel", "--data", "cafe", "--cluster", "3", "--payments", "toss"], "./run.sh cafe --payments toss"),
 ])
 def test_wrong_options_are_refused_before_the_build(arguments, advice):
-    done = subprocess.run([REPOSITORY / "run.sh", *arguments], cwd=REPOSITORY, capture_output=True, text=True, timeout=20)
+    done = subprocess.run([REPOSITORY / "run.sh", *arguments], cwd=REPOSITORY, capture_output=True, text=True, timeout=DEADLINE_S)
     assert done.returncode == 2 and advice in done.stderr

@@ -5,8 +5,8 @@ import signal
 
 import pytest
 
-from cafe import open_cafe
-from crema import CAFE, run, wait_until
+from cafe import WAIT, open_cafe
+from crema import CAFE, await_log, run
 from erasure import unpack
 from paying_shop import PayingShop, quick
 from sandbox import STRIPE_KEY, STRIPE_WEBHOOK_SECRET, TOSS_KEY
@@ -36,7 +36,8 @@ def test_no_secret_is_stored_logged_or_shown(make_node, sandbox, tmp_path, provi
     number = shop.paid_order()
     node.context(provider).stop()
     shop.void(number)
-    wait_until(lambda: node.get("/actuator/calls").json()["calls"], what="a refund that waits")
+    shop.barrier()
+    assert node.get("/actuator/calls").json()["calls"]
 
     paths = [path for path, item in node.get("/openapi.json").json()["paths"].items() if path.startswith("/actuator/") and "get" in item]
     shown = {path: node.get(path).content for path in [*paths, "/events", f"/orders/{number}/trace", f"/checkouts/{number}/trace"]}
@@ -54,7 +55,7 @@ def test_no_secret_is_stored_logged_or_shown(make_node, sandbox, tmp_path, provi
 def test_without_its_key_a_call_waits_until_sighup_brings_the_right_one(make_node, sandbox, tmp_path):
     key = tmp_path / "key"
     node = make_node({**sandbox.settings("stripe"), **quick("stripe"), "stripe.apiKeyFile": key})
-    wait_until(lambda: "stripe.apiKeyFile" in logs_of(node), what="the setting's name in the log")
+    await_log(node, "stripe.apiKeyFile")
     assert "toss." not in logs_of(node)
     assert "stripe.apiKeyFile" in node.get("/actuator/health").text
     answer = node.post("/orders", json=open_cafe(node), headers={"Prefer": "wait=1"})
@@ -63,10 +64,10 @@ def test_without_its_key_a_call_waits_until_sighup_brings_the_right_one(make_nod
 
     key.write_text("sk_test_wrong_key\n")
     node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: "refuses its credentials" in logs_of(node), what="the refusal in the log")
+    await_log(node, "refuses its credentials")
     key.write_text(STRIPE_KEY + "\n")
     node.process.send_signal(signal.SIGHUP)
-    assert "paymentUrl" in node.get(answer.headers["Location"], headers={"Prefer": "wait=10"}).json()
+    assert "paymentUrl" in node.get(answer.headers["Location"], headers=WAIT).json()
     assert len(sandbox.payments()) == 1 and "sk_test_wrong_key" not in logs_of(node)
 
 

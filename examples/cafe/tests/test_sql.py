@@ -6,7 +6,7 @@ import re
 from decimal import Decimal
 
 from cafe import GUEST, WAIT, create, euros, open_shop, sell
-from crema import REPOSITORY, SETTABLE_CLOCK, drink_of, set_clock, set_status, total, wait_until
+from crema import REPOSITORY, SETTABLE_CLOCK, barrier, drink_of, set_clock, set_status, total
 from sql import exported
 
 SYSTEM = "cafe"
@@ -30,7 +30,8 @@ def after_a_day(make_node):
         assert set_status(node, f"/drinks/{refunded}", status).ok
     assert node.post(f"/orders/{refunded}/refund", json={"reason": "dry"}, headers=WAIT).ok
     create(node, "/orders", {"lines": [latte], "amt": euros(395)}, GUEST)
-    wait_until(lambda: total(node, "receipts") == 4, what="the receipts")
+    barrier(node)
+    assert total(node, "receipts") == 4
     return node
 
 

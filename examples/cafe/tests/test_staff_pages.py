@@ -2,12 +2,13 @@
 
 import csv
 import datetime
+import re
 import struct
 
 import staff
-from cafe import euros, sell, won
+from cafe import WAIT, euros, sell, won
 from chromium import TOUCH, expect_transient
-from crema import SETTABLE_CLOCK, drink_of, id_of, set_clock, set_status, total, wait_until
+from crema import SETTABLE_CLOCK, barrier, drink_of, id_of, set_clock, set_status, total
 from people import People, sign_in
 from playwright.sync_api import expect
 from staff import TABLET, button, figure, instruction
@@ -29,12 +30,13 @@ def open_cafe(node, **shop):
 def place(node, method="Cash"):
     """Two lattes and a mocha."""
     body = {"lines": [{"productId": 1, "qty": 2}, {"productId": 2, "qty": 1}], "amt": won(14000), "paymentMethod": method}
-    return id_of(node.post("/orders", json=body, headers={"Prefer": "wait=5"}).headers["Location"])
+    return id_of(node.post("/orders", json=body, headers=WAIT).headers["Location"])
 
 
 def make(node, order):
+    barrier(node)
     for status in ("Receipted", "Made"):
-        wait_until(lambda: set_status(node, f"/drinks/{order}", status).ok, what=f"the drink is {status}")
+        assert set_status(node, f"/drinks/{order}", status).ok
 
 
 def noise(rng, side=480):
@@ -57,7 +59,7 @@ def test_the_owner_sets_up_shop_and_menu(make_node, visit, check_accessibility, 
     page.get_by_role("button", name="Latte").click()
     page.get_by_label("Product name").fill("Flat white")
     page.get_by_label("Choose a photo").set_input_files(noise(rng))
-    wait_until(lambda: page.locator("[name=pictureId]").input_value().startswith("data:"), what="the scaled picture")
+    expect(page.locator("[name=pictureId]")).to_have_value(re.compile("^data:"))
     assert node.request("PATCH", "/products/1", json={"productName": "Cortado", "price": euros(380)}).ok
     button(page, "Save").click()
     expect(page.get_by_text("Somebody else has changed this to Cortado")).to_be_visible()
@@ -74,7 +76,8 @@ def test_the_owner_sets_up_shop_and_menu(make_node, visit, check_accessibility, 
     saved = node.get("/products/1").json()
     assert (saved["productName"], saved["price"], saved["options"]) == ("Flat white", euros(380), [{"name": "Oat", "price": euros(60), "group": "Milk"}])
     assert saved["pictureId"] == 2
-    wait_until(lambda: total(node, "pictures") == 1, what="the removal of the old picture")
+    barrier(node)
+    assert total(node, "pictures") == 1
 
     button(page, "Arrange").click()
     button(page, "Move Bakery up").click()

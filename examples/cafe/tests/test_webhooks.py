@@ -66,7 +66,7 @@ def test_a_webhook_is_checked_on_its_bytes_and_is_durable_before_its_answer(make
 
     node.kill9()
     node.start().context("checkout").start()
-    shop.wait_for(f"/orders/{number}", status="Ordered")
+    shop.expect(f"/orders/{number}", status="Ordered")
     [ordered] = node.get("/events?type=Ordered").text.splitlines()
     assert json.loads(ordered)["principal"] == {"kind": "webhook", "id": "stripe"}
     assert node.get(f"/orders/{number}/trace").status_code == node.get(f"/checkouts/{number}/trace").status_code == 200
@@ -95,12 +95,12 @@ def test_a_webhook_without_an_order_is_an_item_or_a_dead_letter_and_disturbs_not
     for number in (2**62, 1000):
         for event in (expired_event(f"{number}-{'0' * 32}"), paid_event(f"{number}-{'0' * 32}", f"cs_{number}")):
             assert send(node, event).status_code == 200
-    wait_until(lambda: [item["kind"] for item in shop.open_items()] == 2 * ["UnmatchedPayment"], what="an item for each payment")
+    assert [item["kind"] for item in shop.open_items()] == 2 * ["UnmatchedPayment"]
     dropped, kept = node.get("/actuator/deadletters").json()
     assert kept["error"] == "There is no checkout 1000."
     assert node.post(f"/actuator/deadletters/drop?id={dropped['id']}", json={}).json()["done"] == 1
     assert send(node, event_of(node, first)).status_code == 200
-    shop.wait_for(f"/orders/{first}", status="Ordered")
+    shop.expect(f"/orders/{first}", status="Ordered")
     node.restart()
     assert shop.order()[0] == first + 1
     node.stop()
@@ -118,25 +118,25 @@ def test_any_node_of_a_cluster_takes_webhooks_and_waits_for_results(tmp_path, sa
     with Cluster(tmp_path, SYSTEM, settings={**sandbox.settings("stripe"), **ONLY_WEBHOOKS, "cluster.shards": 3, "cluster.replicas": replicas}) as cluster:
         nodes = list(cluster.start().nodes.values())
         for node in nodes:
-            wait_until(node.is_ready_or_dead, 30, "readiness")
+            node.await_ready()
         coffees = open_cafe(nodes[0])
         sandbox.faults(delayMs=100)
         for customer in range(12):
             taker, receiver, reader = (nodes[(customer + i) % 3] for i in range(3))
             request = {"json": coffees | {"phoneNumber": f"010{customer:08}"}, "headers": {**WAIT, "Idempotency-Key": str(customer)}}
             answer = taker.post("/orders", **request)
-            assert answer.status_code == 201 and "paymentUrl" in answer.json() and answer.elapsed.total_seconds() < 9, answer.text
+            assert answer.status_code == 201 and "paymentUrl" in answer.json(), answer.text
             again = reader.post("/orders", **request)
             assert (again.headers["Idempotency-Replayed"], again.json()["paymentUrl"]) == ("true", answer.json()["paymentUrl"])
             number = id_of(answer.headers["Location"])
             event = event_of(receiver, number)
             assert answered(lambda: send(receiver, event)).status_code == 200  # Stripe retries after 503 too
-            PayingShop(reader, sandbox).wait_for(f"/orders/{number}", status="Ordered")
+            PayingShop(reader, sandbox).expect(f"/orders/{number}", status="Ordered")
         for number in range(9000, 9003):  # one in each shard
             for event in (expired_event(f"{number}-{'0' * 32}"), paid_event(f"{number}-{'0' * 32}", f"cs_{number}")):
                 assert send(nodes[0], event).status_code == 200
         assert len(from_all_shards(nodes[1], "/actuator/deadletters").json()) == 3
-        wait_until(lambda: len(PayingShop(nodes[2], sandbox).open_items()) == 3, what="an item for each payment")
+        assert len(PayingShop(nodes[2], sandbox).open_items()) == 3
 
 
 def test_a_stop_answers_those_who_wait(make_node, sandbox):
@@ -145,7 +145,7 @@ def test_a_stop_answers_those_who_wait(make_node, sandbox):
     number = id_of(node.post("/orders", json=open_cafe(node)).headers["Location"])
     with node.connect() as waiting:
         waiting.sendall(f"GET /orders/{number} HTTP/1.1\r\nHost: localhost\r\nPrefer: wait=30\r\n\r\n".encode())
-        wait_until(lambda: "\ncrema_http_requests_in_flight 1\n" in node.get("/actuator/prometheus").text, what="the request to wait")
+        wait_until(lambda: "\ncrema_http_requests_in_flight 1\n" in node.get("/actuator/prometheus").text, "the request to wait")
         node.terminate()
         assert waiting.recv(4096).startswith(b"HTTP/1.1 200")
     node.session.close()

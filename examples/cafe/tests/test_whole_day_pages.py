@@ -17,7 +17,7 @@ import staff
 from cafe import basket
 from chromium import TOUCH, expect
 from cluster import BalancedCluster, answered
-from crema import all_rows, books_balance, nothing_under_way, wait_until
+from crema import all_rows, barrier, books_balance, wait_until
 from devices import DEVICES, invite, join, owner_link
 from hostile import NOTE, Hostile
 from paying_shop import quick
@@ -57,7 +57,7 @@ def insist(page, tap, outcome):
     """Taps again if the page reports that nothing was done, which can happen during an election."""
     refusal = page.locator(".notice.not-done, .basket-alert:text-matches('Please try again|다시 시도하거나')")
     for _ in range(10):
-        expect(outcome.or_(refusal).first).to_be_visible(timeout=90_000)
+        expect(outcome.or_(refusal).first).to_be_visible()
         if outcome.count():
             return
         print("refused:", refusal.all_inner_texts())
@@ -162,7 +162,7 @@ class Cafe:
         def all_order():
             for phone in self.phones:
                 guests.order_button(phone).tap()
-            wait_until(lambda: self.counter.evaluate("true") and len(held) == 3, 30, "three orders")
+            wait_until(lambda: self.counter.evaluate("true") and len(held) == 3, "three orders")
             for route in held:
                 route.continue_()
             disaster()
@@ -190,7 +190,7 @@ class Cafe:
                 expect(staff.ticket(self.board, sale.pickup, column)).to_have_count(0)
 
     def serve_wave_while_a_node_dies(self):
-        leader = wait_until(lambda: (status := self.cluster.status(self.site)) and status["shards"][TILL_SHARD].get("leader"), 60, "a leader")
+        leader = wait_until(lambda: (status := self.cluster.status(self.site)) and status["shards"][TILL_SHARD].get("leader"), "a leader")
         node = self.cluster.nodes[leader]
         self.serve_wave(disaster=node.kill9)
         node.start()
@@ -262,19 +262,21 @@ def test_a_whole_day_in_seoul(cafe, sandbox, orders):
             first_wave()
             for _ in range(orders // WAVE // 4 - 1):
                 cafe.serve_wave()
-        wait_until(lambda: all("127.0.1.1" in exceeded_budgets(node).values() for node in cafe.cluster.nodes.values()), 120, "exceeded budgets")
+        wait_until(lambda: all("127.0.1.1" in exceeded_budgets(node).values() for node in cafe.cluster.nodes.values()), "exceeded budgets")
     assert sorted(sale.pickup for sale in cafe.sales) == list(range(1, orders + 1))
     methods = ("Cash", "Terminal", "Provider")
     for method in methods:
         cafe.refund(cafe.paid_by(method)[0], is_whole=False)
         cafe.refund(cafe.paid_by(method)[-1], is_whole=True)
     online = cafe.paid_by("Provider")
-    wait_until(lambda: all(cafe.read(f"/orders/{sale.number}").get("refund") == "Refunded" for sale in online if sale.refunded), 60, "the provider's refunds")
+    sandbox.barrier(cafe.site)
+    assert all(cafe.read(f"/orders/{sale.number}").get("refund") == "Refunded" for sale in online if sale.refunded)
 
     cafe.set_time(26)
-    wait_until(lambda: not cafe.read("/tills/1")["unpaid"], 60, "the expiry of the hostile client's orders")
+    barrier(cafe.site)
+    assert not cafe.read("/tills/1")["unpaid"]
     cafe.set_time(26.25)
-    nothing_under_way(cafe.site)
+    barrier(cafe.site)
     staff.close_day(cafe.owner, cafe.drawer)
     expect(staff.figure(cafe.owner, "Difference")).to_have_text("No difference")
     books_balance(cafe.site)

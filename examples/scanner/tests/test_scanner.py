@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from cluster import Cluster, answered
-from crema import BINARY, Node, free_port, make_random, run, wait_until
+from crema import BINARY, DEADLINE_S, Node, free_port, make_random, run, wait_until
 from layouts import in_layout
 
 
@@ -44,7 +44,7 @@ class Scanner(Node):
             missing = set(numbers) - set(self.found(r"s(\d+): \d+ on hand"))
             self.scan(sorted(missing))
             return not missing
-        wait_until(is_booked, 60, "the scans", pause_s=0.5)
+        wait_until(is_booked, "the scans", pause_s=0.5)
 
 
 @pytest.fixture
@@ -52,6 +52,11 @@ def scanner(tmp_path, layout):
     made = in_layout(layout, Scanner, peer_kind=Scanner, contexts=["stock", "order"])(tmp_path)
     yield made
     made.kill9()
+
+
+def await_labels(nodes, numbers):
+    """The barrier does not cover a subscription. Waits until the nodes together have printed exactly these labels."""
+    wait_until(lambda: {n for node in nodes for n in node.labels()} == set(numbers), "the labels")
 
 
 def on_hand(node):
@@ -65,16 +70,16 @@ def test_kills_lose_no_label_and_book_no_scan_twice(scanner):
         printed = len(scanner.labels()) if scanner.output.exists() else 0
         enough = printed + random.randrange(1, 200)
         scanner.launch().scan(scans)
-        wait_until(lambda: len(labels := scanner.labels()) >= enough or set(labels) == set(scans), 60, "more labels", pause_s=0.001)
+        wait_until(lambda: len(labels := scanner.labels()) >= enough or set(labels) == set(scans), "more labels", pause_s=0.001)
         scanner.kill9()
     scanner.start().book(scans)
-    wait_until(lambda: set(scanner.labels()) == set(scans), 60, "all labels")
+    await_labels([scanner], scans)
     assert on_hand(scanner) == sum(scans)
-    wait_until(lambda: scanner.get("/actuator/groups").json()[0]["lag"] == 0, what="the last commit")
+    wait_until(lambda: scanner.get("/actuator/groups").json()[0]["lag"] == 0, "the last commit")
     assert scanner.get("/actuator/health").json()["components"]["duties"]["details"]["subscriptions/labels"]["status"] == "UP"
     printed = len(scanner.labels())
     scanner.restart().book([2001])
-    wait_until(lambda: 2001 in scanner.labels(), what="the new label")
+    await_labels([scanner], [*scans, 2001])
     assert len(scanner.labels()) == printed + 1
 
 
@@ -112,20 +117,16 @@ def cluster(tmp_path):
     made.end()
 
 
-def all_labels(cluster):
-    return {n for node in cluster.nodes.values() for n in node.labels()}
-
-
 def test_nodes_share_a_subscription_and_go_on_without_its_coordinator(cluster):
     for node in cluster.nodes.values():
         node.settings["feed.ackTimeoutMs"] = 2000
     coordinator, (first, second) = cluster.start().leader_and_followers()
     first.book(range(1, 301))
-    wait_until(lambda: all_labels(cluster) == set(range(1, 301)), 60, "the labels")
+    await_labels(cluster.nodes.values(), range(1, 301))
     second.scan(range(301, 601))
     coordinator.kill9()
     second.book(range(301, 601))
-    wait_until(lambda: all_labels(cluster) == set(range(1, 601)), 60, "the labels")
+    await_labels(cluster.nodes.values(), range(1, 601))
     assert first.labels() and second.labels()
     assert on_hand(first) == on_hand(second) == sum(range(601))
     first.stop()
@@ -146,16 +147,20 @@ def test_a_key_finds_a_stock_on_another_node(cluster):
 def test_the_program_has_cremas_commands_and_runs_its_own_code_under_the_launcher(tmp_path):
     program, output = BINARY.with_name("scanner"), tmp_path / "output"
     addresses = ["--listen", f"127.0.0.1:{free_port()}", "--cluster-listen", f"127.0.0.1:{free_port()}"]
+
+    def await_output(pattern):
+        wait_until(lambda: re.search(pattern, output.read_text(), re.MULTILINE), pattern)
+
     with open(output, "wb") as out:
         launcher = subprocess.Popen([program, "launch", "--cluster", "1", "--no-restart", *addresses], cwd=tmp_path, stdin=subprocess.PIPE, stdout=out, stderr=out)
     try:
-        wait_until(lambda: "serves one system" in output.read_text(), 30, "the start")
+        await_output("serves one system")
         launcher.stdin.write(b"s1 A-17 5\n")
         launcher.stdin.flush()
-        wait_until(lambda: re.search(r"^n1 +\| label: 5 of A-17$", output.read_text(), re.MULTILINE), 30, "the label")
+        await_output(r"^n1 +\| label: 5 of A-17$")
         assert run("backup", tmp_path / "backup", "--url", f"http://{addresses[1]}", binary=program).returncode == 0
         launcher.stdin.close()
-        assert launcher.wait(30) == 0
+        assert launcher.wait(DEADLINE_S) == 0
     finally:
         launcher.kill()
     assert run("restore", tmp_path / "backup", "--data", tmp_path / "restored", binary=program).returncode == 0

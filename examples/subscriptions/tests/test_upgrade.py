@@ -8,7 +8,7 @@ import threading
 import pytest
 
 from cluster import Cluster, answered, back_up
-from crema import BINARY, SETTABLE_CLOCK, Node, books_balance, embedded, id_of, run, run_ok, set_clock, wait_until, wait_until_equal
+from crema import BINARY, SETTABLE_CLOCK, Node, barrier, books_balance, embedded, id_of, run, run_ok, set_clock
 from gateway import Gateway
 from layouts import in_layout
 
@@ -31,13 +31,15 @@ def create(node, path, body):
 
 
 def points(node):
+    """After a barrier."""
+    barrier(node)
     return sorted(row["points"] for row in embedded(answered(lambda: node.get("/subscriptions")), "subscriptions"))
 
 
 def subscribe_eight(node, points_each=1):
     plan = create(node, "/plans", {"name": "Monthly", "price": {"amount": 1800, "currency": "EUR"}})
     numbers = [create(node, "/subscriptions", {"email": f"{name}@example.com", "planId": plan}) for name in ["declined", *"abcdefg"]]
-    wait_until_equal(lambda: points(node), lambda: [0] + [points_each] * 7, "the payments")
+    assert points(node) == [0] + [points_each] * 7
     return numbers
 
 
@@ -59,7 +61,7 @@ def test_each_period_gets_one_invoice_and_one_charge(tmp_path, settings, layout,
     assert node.post(f"/subscriptions/{canceled}/cancel").ok
     node.kill9()
     set_clock(node.start(), datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=40))
-    wait_until_equal(lambda: points(node), lambda: [0, 18] + [36] * 6, "the renewals")
+    assert points(node) == [0, 18] + [36] * 6
     assert sum(result["paid"] for result in Gateway.results.values()) == 7 + 6
     books_balance(node)
 
@@ -91,14 +93,14 @@ def test_the_renewals_that_a_restore_repeats_are_charged_once(tmp_path, settings
         subscribe_eight(node)
         back_up(node, tmp_path / "backup", "--token", SETTABLE_CLOCK["http.managementToken"])
         set_clock(node, next_month)
-        wait_until_equal(lambda: points(node), lambda: [0] + [2] * 7, "the renewals")
+        assert points(node) == [0] + [2] * 7
         node.kill9()
         node.data.rename(tmp_path / "lost")
         run("restore", tmp_path / "backup", "--data", node.data, binary=OLD, check=True)
         node.start()
         set_clock(node, next_month)
         assert node.post("/actuator/calls/resume?service=gateway", json={}, headers=node.as_manager).ok
-        wait_until_equal(lambda: points(node), lambda: [0] + [2] * 7, "the repeated renewals")
+        assert points(node) == [0] + [2] * 7
     assert sum(result["paid"] for result in Gateway.results.values()) == 2 * 7
 
 
@@ -117,8 +119,8 @@ def test_a_rolling_upgrade_leaves_one_rule_on_every_node(tmp_path, settings):
             node.binary = NEW
             node.restart()
         for node in nodes:
-            wait_until_equal(lambda: points(node), lambda: [0] + [18] * 7, "the refold")
+            assert points(node) == [0] + [18] * 7
             assert [answered(lambda: node.get(f"/subscriptions/{n}")).json()["points"] for n in numbers] == [0] + [18] * 7
-            wait_until(lambda: sum(r["net"]["amount"] for r in embedded(answered(lambda: node.get("/revenues")), "revenues")) == 7 * 1800)
+            assert sum(r["net"]["amount"] for r in embedded(answered(lambda: node.get("/revenues")), "revenues")) == 7 * 1800
             for invoice in embedded(answered(lambda: node.get("/invoices")), "invoices"):
                 assert id_of(invoice["_links"]["subscription"]["href"]) % 2 == id_of(invoice["_links"]["self"]["href"]) % 2

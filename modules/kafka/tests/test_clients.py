@@ -8,7 +8,7 @@ import pytest
 from confluent_kafka.admin import AdminClient
 
 from cluster import Cluster, place_with_key
-from crema import REPOSITORY, Node, free_port, nothing_under_way, order_body, run_ok, wait_until
+from crema import DEADLINE_S, REPOSITORY, Node, barrier, free_port, order_body, run_ok, wait_until
 from kafka_clients import SOURCES, address_of, java, listening
 from microservices import Microservices
 from samples import Sample
@@ -59,7 +59,7 @@ def a_million_events(tmp_path_factory):
     try:
         while node.get("/orders?size=1").json()["page"]["totalElements"] < 250_000:
             wrk(node.directory, node.base + "/orders", order_body(amt=1), 2)
-        nothing_under_way(node)
+        barrier(node)
     finally:
         node.stop()
     yield node.data
@@ -139,19 +139,22 @@ def test_the_events_of_running_microservices_are_read_while_one_is_down(tmp_path
         door = system.start().gateway
         order(door, 1)
         system.nodes["drink"].kill9()
-        wait_until(lambda: system.down() == {"drink"}, what="the gateway misses drink")
+        system.await_down("drink")
         place_with_key(door)
         consumer, seen = make_consumer(door), []
 
-        def has_read(kind, count):
-            seen.extend(message for message in consumer.consume(100, 0.05) if not message.error())
-            return sum(json.loads(message.value())["eventType"] == kind for message in seen) == count
+        def await_events(kind, count):
+            def has_read():
+                seen.extend(message for message in consumer.consume(100, 0.05) if not message.error())
+                return sum(json.loads(message.value())["eventType"] == kind for message in seen) == count
+
+            wait_until(has_read, f"{count} events {kind}")
 
         consumer.subscribe(["cafeteria"])
-        wait_until(lambda: has_read("Ordered", 2), 30, "both orders")
+        await_events("Ordered", 2)
         assert not any(partition.error for partition in consumer.commit(asynchronous=False))
         system.nodes["drink"].start()
-        wait_until(lambda: has_read("DrinkOrdered", 2), 30, "both drinks")
+        await_events("DrinkOrdered", 2)
     finally:
         system.end()
 
@@ -162,14 +165,13 @@ def test_a_dead_node_stays_a_replica_and_is_not_in_sync(make_cluster):
 
     def described():
         """Brokers, replicas, and in-sync replicas. A client that knew the dead node could wait for it until the timeout."""
-        cluster_metadata = AdminClient({"bootstrap.servers": address_of(asked)}).list_topics("cafeteria", 30)
+        cluster_metadata = AdminClient({"bootstrap.servers": address_of(asked)}).list_topics("cafeteria", DEADLINE_S)
         partition = cluster_metadata.topics["cafeteria"].partitions[0]
         return set(cluster_metadata.brokers), set(partition.replicas), set(partition.isrs)
 
-    everybody = wait_until(lambda: len(brokers := described()[0]) == 3 and brokers, 30, "three brokers")
-    wait_until(lambda: described() == (everybody, everybody, everybody), 30, "three replicas in sync")
+    everybody = wait_until(lambda: len((now := described())[0]) == 3 and now[0] == now[1] == now[2] and now[0], "three replicas in sync")
     lost.kill9()
-    wait_until(lambda: len((now := described())[0]) == 2 and now == (now[0], everybody, now[0]), 30, "two of three replicas in sync")
+    wait_until(lambda: len((now := described())[0]) == 2 and now == (now[0], everybody, now[0]), "two of three replicas in sync")
 
 
 @long
@@ -196,7 +198,7 @@ def test_a_reader_leaves_a_node_that_is_cut_off_from_the_others(make_cluster, ma
     read_all(readers, alone)
     for other in others:
         run_ok("fault", "add", f"{cluster.name_of(alone)}->{cluster.name_of(other)}", "--kind", "cut", "--for", "600s", "--url", alone.base, "--token", "drill")
-    wait_until(lambda: cluster.status(others[0])["leader"] not in ("", cluster.name_of(alone)), 30, "another leader")
+    wait_until(lambda: cluster.status(others[0])["leader"] not in ("", cluster.name_of(alone)), "another leader")
     order(others[0], 10)
     read_all(readers, others[0])
 
@@ -213,7 +215,7 @@ def tool(main, node, *arguments, **options):
 def test_kafkas_command_line_tools_work_as_in_the_original(make_node):
     node = make_node(listening(), system="breakfast", config=REPOSITORY / "config/breakfast.json")
     Sample(node)
-    nothing_under_way(node)
+    barrier(node)
     lines = [line.decode() for line in event_lines(node)]
     for more in ([], ["--group", "billing"]):
         assert tool("consumer.ConsoleConsumer", node, "--topic", "gmfd", "--from-beginning", "--max-messages", len(lines), *more).stdout.splitlines() == lines
@@ -246,7 +248,7 @@ def test_kafka_connect_writes_a_topic_into_a_file(make_node, tmp_path):
         (tmp_path / name).write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
     worker = subprocess.Popen([*java("tools", "org.apache.kafka.connect.cli.ConnectStandalone"), *files], cwd=tmp_path)
     try:
-        wait_until(lambda: worker.poll() is not None or group_of(node, "connect-file")["lag"] == 0, 120, "the sink's commit", pause_s=0.2)
+        wait_until(lambda: worker.poll() is not None or group_of(node, "connect-file")["lag"] == 0, "the sink's commit", pause_s=0.2)
     finally:
         worker.kill()
         worker.wait()

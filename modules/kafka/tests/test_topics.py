@@ -11,7 +11,7 @@ import pytest
 from confluent_kafka import OFFSET_END, KafkaError, KafkaException, Producer, TopicCollection
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from crema import REPOSITORY, nothing_under_way, order_body, run, wait_until
+from crema import DEADLINE_S, REPOSITORY, await_log, barrier, order_body, run, wait_until
 from erasure import SMALL_FILES, answers_with, files_with
 from kafka_clients import address_of, listening
 from lost_changes import losing_changes
@@ -52,9 +52,9 @@ def test_a_context_is_read_from_a_time_and_from_its_end(make_node, make_consumer
     wait_until(lambda: time.time() * 1000 > then_ms)
     order(node, 8)
     consumer = make_consumer(node)
-    assert {p.offset for p in consumer.offsets_for_times(partitions("cafeteria.order", then_ms * 2), 20)} == {OFFSET_END}
-    assert {consumer.get_watermark_offsets(p, 20) for p in partitions("cafeteria.order")} == {(0, 3)}
-    consumer.assign(consumer.offsets_for_times(partitions("cafeteria.order", then_ms), 20))
+    assert {p.offset for p in consumer.offsets_for_times(partitions("cafeteria.order", then_ms * 2), DEADLINE_S)} == {OFFSET_END}
+    assert {consumer.get_watermark_offsets(p, DEADLINE_S) for p in partitions("cafeteria.order")} == {(0, 3)}
+    consumer.assign(consumer.offsets_for_times(partitions("cafeteria.order", then_ms), DEADLINE_S))
     assert sorted((int(m.key()), m.partition(), m.offset()) for m in take(consumer, 8)) == [(n, n % 8, 2) for n in range(17, 25)]
 
 
@@ -62,7 +62,7 @@ def test_a_context_is_read_from_a_time_and_from_its_end(make_node, make_consumer
 def test_the_shipped_settings_have_the_topic_of_the_original(make_node, make_consumer, system, topic):
     node = make_node(listening(), system=system, config=REPOSITORY / f"config/{system}.json")
     Sample(node)
-    nothing_under_way(node)
+    barrier(node)
     lines = list(event_lines(node))
     consumer = make_consumer(node)
     consumer.assign(partitions(topic, count=1))
@@ -119,14 +119,14 @@ def test_writing_is_refused_with_a_sentence(make_node):
     errors = []
     producer = Producer({"bootstrap.servers": address_of(node)})
     producer.produce("cafeteria", b"{}", on_delivery=lambda error, _: errors.append(error))
-    producer.flush(20)
+    producer.flush(DEADLINE_S)
     assert [e.code() for e in errors] == [KafkaError.POLICY_VIOLATION]
     assert b"can only be read" in Wire(node).ask(0, 8, struct.pack(">hhi", -1, 1, 0) + array(text("cafeteria") + array(struct.pack(">ii", 0, -1))))
     with pytest.raises(KafkaException, match="can only be read"):
-        Producer({"bootstrap.servers": address_of(node), "transactional.id": "till"}).init_transactions(20)
+        Producer({"bootstrap.servers": address_of(node), "transactional.id": "till"}).init_transactions(DEADLINE_S)
     admin = AdminClient({"bootstrap.servers": address_of(node)})
     made = admin.create_topics([NewTopic("cafeteria", 1), NewTopic("other", 1)])
-    assert [f.exception(20).args[0].code() for f in made.values()] == [KafkaError.TOPIC_ALREADY_EXISTS, KafkaError.POLICY_VIOLATION]
+    assert [f.exception(DEADLINE_S).args[0].code() for f in made.values()] == [KafkaError.TOPIC_ALREADY_EXISTS, KafkaError.POLICY_VIOLATION]
 
 
 def test_a_fetch_waits_for_an_event_and_keeps_to_its_sizes(make_node):
@@ -164,7 +164,8 @@ def test_each_topic_has_an_id_that_outlasts_a_restart_and_finds_it(make_node):
     def ids():
         admin = AdminClient({"bootstrap.servers": address_of(node)})
         found = admin.describe_topics(TopicCollection(["cafeteria", "cafeteria.order"])).values()
-        return [struct.pack(">qq", id.get_most_significant_bits(), id.get_least_significant_bits()) for id in (t.result(20).topic_id for t in found)]
+        numbers = [topic.result(DEADLINE_S).topic_id for topic in found]
+        return [struct.pack(">qq", id.get_most_significant_bits(), id.get_least_significant_bits()) for id in numbers]
 
     whole, orders = ids()
     assert len({whole, orders, bytes(16)}) == 3
@@ -187,7 +188,7 @@ def test_all_groups_together_have_a_limit(make_node):
     wire = Wire(node)
     assert [wire.commit(name, "cafeteria", "m" * n) for name, n in (("a", 1000), ("b", 25), ("b", 24))] == [0, KafkaError.POLICY_VIOLATION, 0]
     assert wire.join("c", "cafeteria") == KafkaError.POLICY_VIOLATION
-    wait_until(lambda: "kafka.groupsBytesMax" in (node.data / "logs/crema.log").read_text())
+    await_log(node, "kafka.groupsBytesMax")
 
 
 def test_a_client_that_leaves_during_a_rebalance_frees_its_connection(make_node):
@@ -197,7 +198,7 @@ def test_a_client_that_leaves_during_a_rebalance_frees_its_connection(make_node)
     leaving.begin_join("billing", "cafeteria")
     wait_until(lambda: len(group_of(node)["members"]) == 2)
     leaving.socket.close()
-    wait_until(lambda: "crema_kafka_connections 1\n" in node.get("/actuator/prometheus").text, 30)
+    wait_until(lambda: "crema_kafka_connections 1\n" in node.get("/actuator/prometheus").text)
     assert group_of(node)["state"] == "PreparingRebalance"
 
 
@@ -213,7 +214,7 @@ def test_what_cannot_be_answered_ends_only_its_connection(make_node):
     for request in [(999, 0), (1, 3), (3, 1), (3, 1, array(text("cafeteria"))[:-1])]:
         assert Wire(node).ask(*request) is None
     assert short(Wire(node).ask(18, 99)) == KafkaError.UNSUPPORTED_VERSION
-    wait_until(lambda: "999 is not supported" in (node.data / "logs/crema.log").read_text())
+    await_log(node, "999 is not supported")
     waiting = Wire(node)
     waiting.begin_fetch("cafeteria.order", wait_ms=30000)
     node.stop()
@@ -256,7 +257,7 @@ def test_roles_decide_on_topics_and_groups_as_on_events(make_node, tmp_path):
     assert "kafka:cafeteria.payment" in (node.data / "logs/audit.log").read_text()
     machines.write_text('{"machines": []}')
     node.process.send_signal(signal.SIGHUP)
-    wait_until(lambda: wires["manager"].ask(16, 0) is None, what="the end of the key on an open connection")
+    wait_until(lambda: wires["manager"].ask(16, 0) is None, "the end of the key on an open connection")
 
 
 def test_only_a_manager_reads_who_made_a_change(make_node, tmp_path):
@@ -265,8 +266,8 @@ def test_only_a_manager_reads_who_made_a_change(make_node, tmp_path):
     node = make_node({**listening(), "security.machinesFile": machines})
     assert node.post("/orders", json=order_body(), headers={"Authorization": f"Bearer {keys['manager']}"}).ok
     for role, key in keys.items():
-        wire = Wire(node).sign_in(key)
-        batch = wait_until(lambda: wire.fetch("cafeteria.order", partition=1)[-1], what="the event")
+        batch = Wire(node).sign_in(key).fetch("cafeteria.order", partition=1, wait_ms=1000 * DEADLINE_S)[-1]
+        assert b'"Ordered"' in batch
         assert (b'"principal":{"kind":"key","id":"manager"}' in batch) == (role == "manager")
 
 
@@ -283,7 +284,7 @@ def test_after_a_handshake_of_version_0_the_key_comes_bare_and_a_refusal_is_logg
     wire, answer = sign_in(key)
     assert answer == b"" and wire.fetch("cafeteria")[0] == 0
     assert sign_in(key + "0")[1] is None
-    wait_until(lambda: "is not valid" in (node.data / "logs/crema.log").read_text())
+    await_log(node, "is not valid")
 
 
 def test_offsets_are_deleted_unless_a_member_reads_the_topic(make_node):
@@ -325,7 +326,7 @@ def test_clients_come_by_tls_with_a_key_a_token_or_a_certificate(make_node, make
                       "http.certificateFile": certificates / "localhost.pem", "http.keyFile": certificates / "localhost-key.pem",
                       "http.clientAuthorityFile": certificates / "authority.pem"}
     node.launch()
-    wait_until(lambda: "events at localhost" in node.tail())
+    await_log(node, "events at localhost")
 
     def connect(shown="localhost", security_protocol="SASL_SSL", **options):
         consumer = make_consumer(node, bootstrap_servers=node.settings["kafka.advertise"], broker_address_family="v4", security_protocol=security_protocol,
@@ -346,10 +347,14 @@ def test_in_a_cooperative_rebalance_a_member_gives_up_only_what_moves(make_node,
     node = make_node(listening())
     first, second = (make_consumer(node, partition_assignment_strategy="cooperative-sticky", heartbeat_interval_ms=100, group_instance_id=name) for name in "ab")
     revoked = []
+
+    def await_partitions(consumer, count):
+        wait_until(lambda: first.poll(0) is second.poll(0) is None and len(consumer.assignment()) == count, f"{count} partitions")
+
     first.subscribe(["cafeteria.order"], on_revoke=lambda _, given_up: revoked.extend(given_up))
-    wait_until(lambda: first.poll(0) is None and len(first.assignment()) == 8, 30)
+    await_partitions(first, 8)
     second.subscribe(["cafeteria.order"])
-    wait_until(lambda: first.poll(0) is second.poll(0) is None and len(second.assignment()) == 4, 30)
+    await_partitions(second, 4)
     assert sorted(p.partition for p in revoked) == sorted(p.partition for p in second.assignment())
 
 
@@ -365,7 +370,7 @@ def test_strangers_do_not_keep_consumers_out(make_node, tmp_path):
 def test_nothing_that_a_forgotten_customer_sent_is_in_any_file_or_leaves_by_any_way(make_node, make_consumer, tmp_path):
     people, phone, address = People(tmp_path), "01098765432", "127.0.7.77"
     manager, operator = people.token("manager"), people.token("operator")
-    node = make_node({**listening(), **SMALL_FILES, **people.settings, "kafka.joinDelayMs": 0})
+    node = make_node({**listening(), **SMALL_FILES, **people.settings, "kafka.joinDelayMs": 0, "http.managementToken": "t"})
     node.session.headers["Authorization"] = f"Bearer {manager}"
     hers = {"Authorization": f"Bearer {people.token('customer', sub='kim@example.com', phoneNumber=phone)}", "User-Agent": "HerPhone/1",
             "Content-Type": "application/json"}
@@ -376,7 +381,9 @@ def test_nothing_that_a_forgotten_customer_sent_is_in_any_file_or_leaves_by_any_
     sent = ["98765432", "9876-5432", "kim@example.com", "HerPhone", address]
 
     def consumed(group):
-        events = wait_until(lambda: (lines := list(event_lines(node))) and sum(b"PaymentApproved" in line for line in lines) >= 2 and lines)
+        barrier(node)
+        events = list(event_lines(node))
+        assert sum(json.loads(line)["eventType"] == "PaymentApproved" for line in events) == 2
         consumer = make_consumer(node, group_id=group, security_protocol="SASL_PLAINTEXT", sasl_mechanism="PLAIN", sasl_username="-", sasl_password=manager)
         consumer.assign(partitions("cafeteria"))
         batches = b""
@@ -387,7 +394,8 @@ def test_nothing_that_a_forgotten_customer_sent_is_in_any_file_or_leaves_by_any_
 
     assert all(phone in way and "kim@example.com" in way for way in consumed("before"))
     assert run("forget", "order/1", "--url", node.base, "--token", operator).returncode == 0
-    wait_until(lambda: len(list(event_lines(node, type="PersonForgotten"))) == 7, what="the events for consumers")
+    barrier(node)
+    assert len(list(event_lines(node, type="PersonForgotten"))) == 7
     ways = consumed("after")
     assert all("PersonForgotten" in way for way in ways)
     assert [text for text in sent if any(text in way for way in ways)] == []

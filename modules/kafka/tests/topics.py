@@ -6,8 +6,8 @@ import struct
 
 from confluent_kafka import TopicPartition
 
-from cluster import place_with_key
-from crema import nothing_under_way, wait_until
+from cluster import answered, place_with_key
+from crema import DEADLINE_S, barrier, wait_until
 from kafka_clients import address_of
 
 PHONES = (f"0102{n:07d}" for n in itertools.count())
@@ -17,7 +17,7 @@ def order(node, count):
     """Places orders, and waits until all their effects are complete."""
     for _ in range(count):
         place_with_key(node, next(PHONES))
-    nothing_under_way(node)
+    barrier(node)
 
 
 def event_lines(node, **parameters):
@@ -28,7 +28,7 @@ def event_lines(node, **parameters):
 
 def group_of(node, name="billing"):
     """The group as the management API shows it. A group that does not exist has no members or partitions."""
-    answer = wait_until(lambda: node.get("/actuator/groups"), 60, "the list of groups")
+    answer = answered(lambda: node.get("/actuator/groups"))
     return next((group for group in answer.json() if group["name"] == name), {"state": "Dead", "lag": None, "members": [], "partitions": []})
 
 
@@ -42,7 +42,7 @@ def partitions(topic, offset=0, count=8):
 
 def take(consumer, count):
     messages = []
-    wait_until(lambda: messages.extend(consumer.consume(count - len(messages), 0.05)) or len(messages) == count, 30, f"{count} messages", pause_s=0)
+    wait_until(lambda: messages.extend(consumer.consume(count - len(messages), 0.05)) or len(messages) == count, f"{count} messages", pause_s=0)
     assert [m.error() for m in messages if m.error()] == []
     return messages
 
@@ -70,7 +70,7 @@ class Wire:
 
     def __init__(self, node):
         host, port = address_of(node).split(":")
-        self.socket = socket.create_connection((host, int(port)), timeout=20)
+        self.socket = socket.create_connection((host, int(port)), timeout=DEADLINE_S)
 
     def send(self, api, version, body=b""):
         self.socket.sendall(sized(struct.pack(">hhi", api, version, 7) + text("") + body))

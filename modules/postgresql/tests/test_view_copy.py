@@ -9,8 +9,8 @@ import time
 
 import pytest
 
-from cluster import Cluster, answered, leader_of_three_shards, place_with_key
-from crema import all_events, all_rows, is_privileged, nothing_under_way, place, run, run_ok, set_status, total, wait_until, wait_until_equal
+from cluster import Cluster, leader_of_three_shards, place_with_key
+from crema import DEADLINE_S, all_events, all_rows, await_log, barrier, is_privileged, place, run, run_ok, set_status, total, wait_until
 from erasure import files_with, forget
 from lost_changes import losing_changes
 from microservices import Microservices
@@ -19,20 +19,6 @@ from samples import SETTINGS, SYSTEMS, Sample
 
 def column(name):
     return re.sub("[A-Z]", lambda c: "_" + c[0].lower(), name)
-
-
-def copied(*nodes):
-    """Waits until the database has everything."""
-    def have_copied():
-        copies = filter(None, (node.get("/actuator/health").json()["components"].get("viewCopy") for node in nodes))  # only leaders have one
-        told = [of_shard for copy in copies for of_shard in copy.get("shards", {0: copy}).values()]
-        return told and all(copy["connected"] and copy["behind"] == 0 for copy in told)
-    wait_until(have_copied, 30, "the copy")
-
-
-def published(database):
-    """Waits until the SQL views exist. With an empty journal, copied() can return earlier."""
-    wait_until(lambda: database.ask("SELECT 1 FROM pg_views WHERE schemaname = 'cafeteria'"), 60, "the SQL views")
 
 
 def comparable(value, told):
@@ -48,7 +34,7 @@ def comparable(value, told):
 def test_each_view_has_the_rows_that_the_node_answers(make_node, database, system):
     node = make_node({**SETTINGS, **SYSTEMS[system].settings, "postgresql.url": database.url}, system=system)
     sample = Sample(node)
-    copied(node)
+    barrier(node)
     views = [name for name in sample.collections if not any(method in sample.document["paths"][f"/{name}"] for method in ("post",)) and
              database.ask(f"SELECT 1 AS is_there FROM pg_views WHERE schemaname = '{system}' AND viewname = '{column(name)}'")]
     assert views or system == "preorder"
@@ -61,8 +47,8 @@ def test_each_view_has_the_rows_that_the_node_answers(make_node, database, syste
                 yield stored.get(number), told
 
     for name in views:
-        wait_until_equal(lambda: list(differences(name)), lambda: [], f"the copy of {name}")
-    wait_until_equal(lambda: len(database.ask(f"SELECT * FROM {system}.events")), lambda: len(all_events(node)), "the copy of the events")
+        assert list(differences(name)) == [], name
+    assert len(database.ask(f"SELECT * FROM {system}.events")) == len(all_events(node))
 
 
 def order_all_the_time(node, over):
@@ -72,9 +58,8 @@ def order_all_the_time(node, over):
         count += 1
 
 
-def has_all_once(node, database, peers=()):
-    nothing_under_way(node)
-    copied(node, *peers)
+def has_all_once(node, database):
+    barrier(node)
     orders = total(node, "orders")
     assert database.ask("SELECT count(*) AS n, count(DISTINCT order_id) AS different FROM cafeteria.mypages") == [{"n": orders, "different": orders}]
     told = {(row["phoneNumber"], row["yyyymm"]): row["sumAmt"] for _, row in all_rows(node, "sales")}
@@ -82,13 +67,13 @@ def has_all_once(node, database, peers=()):
     assert {(row["phone_number"], row["yyyymm"]): row["amt"] for row in summed} == told
     latest = database.ask("SELECT DISTINCT ON (phone_number, yyyymm) phone_number, yyyymm, sum_amt FROM cafeteria.sale_pages ORDER BY 1, 2, id DESC")
     assert {(row["phone_number"], row["yyyymm"]): row["sum_amt"] for row in latest} == told
-    wait_until_equal(lambda: {row["event_offset"] for row in database.ask("SELECT event_offset FROM cafeteria.events")},
-                     lambda: {event["offset"] for event in all_events(node, limit=100000)}, "the copy of the events")
+    offsets = {row["event_offset"] for row in database.ask("SELECT event_offset FROM cafeteria.events")}
+    assert offsets == {event["offset"] for event in all_events(node, limit=100000)}
 
 
 def test_a_killed_database_costs_no_order_and_no_row(make_node, database):
     node = make_node({"postgresql.url": database.url})
-    published(database)
+    barrier(node)
     over = threading.Event()
     customer = threading.Thread(target=order_all_the_time, args=(node, over))
     customer.start()
@@ -96,10 +81,11 @@ def test_a_killed_database_costs_no_order_and_no_row(make_node, database):
         for _ in range(3):
             before = total(node, "orders")
             database.kill9()
-            wait_until(lambda: total(node, "orders") > before + 50, 30, "orders without a database")
+            wait_until(lambda: total(node, "orders") > before + 50, "orders without a database")
             assert node.get("/actuator/health").json()["status"] == "UP"
             database.start()
-            wait_until(lambda: database.ask("SELECT count(*) AS n FROM cafeteria.mypages")[0]["n"] > before, 60, "rows after the restart")
+            barrier(node)
+            assert database.ask("SELECT count(*) AS n FROM cafeteria.mypages")[0]["n"] > before
     finally:
         over.set()
         customer.join()
@@ -113,7 +99,7 @@ def test_rows_that_the_copier_has_forgotten_are_changed_where_they_are(make_node
             order = place(node, f"0102000{customer:04}")
             if turn == 1:
                 assert set_status(node, f"/orders/{order}", "OrderCanceled").ok
-        copied(node)
+        barrier(node)
     has_all_once(node, database)
 
 
@@ -130,14 +116,14 @@ def test_a_killed_node_goes_on_where_the_database_is(make_node, database):
 def test_no_order_waits_for_a_database_that_does(make_node, database):
     node = make_node({"postgresql.url": database.url})
     place(node)
-    copied(node)
+    barrier(node)
     blocker = database.session()
     blocker.stdin.write("BEGIN; LOCK TABLE cafeteria.copies; SELECT 'locked';\n")
     blocker.stdin.flush()
     assert blocker.stdout.readline() == "locked\n"
     for _ in range(100):
         place(node)
-    wait_until(lambda: node.get("/actuator/health").json()["components"]["viewCopy"]["behind"] > 100, what="word of the lag")
+    wait_until(lambda: node.get("/actuator/health").json()["components"]["viewCopy"]["behind"] > 100, "word of the lag")
     blocker.stdin.close()
     blocker.wait()
     has_all_once(node, database)
@@ -155,14 +141,15 @@ def test_restored_data_get_a_new_copy_below_what_people_built_on_the_old_one(mak
     node = make_node({"postgresql.url": database.url})
     for _ in range(3):
         place(node)
-    copied(node)
+    barrier(node)
     database.do("CREATE VIEW busy AS SELECT phone_number, count(*) AS orders FROM cafeteria.mypages GROUP BY 1; CREATE ROLE analyst; GRANT SELECT ON cafeteria.mypages TO analyst")
     offset = next(event["offset"] for event in all_events(node) if event["eventType"] == "Ordered" and event["id"] == 2)
     node.stop()
     run_ok("restore", node.data, "--data", tmp_path / "restored", "--to", offset)
     node.data = pathlib.Path(tmp_path / "restored")
     node.start()
-    wait_until(lambda: database.ask("SELECT orders FROM busy") == [{"orders": total(node, "orders")}], 30, "the restored orders")
+    barrier(node)
+    assert database.ask("SELECT orders FROM busy") == [{"orders": total(node, "orders")}]
     assert database.ask("SELECT has_table_privilege('analyst', 'cafeteria.mypages', 'SELECT') AS may") == [{"may": True}]
     assert len(database.ask("SELECT nspname FROM pg_namespace WHERE nspname ~ '^cafeteria_'")) == 1
 
@@ -176,13 +163,14 @@ def test_data_that_went_back_get_a_new_copy(make_node, database):
     node.start()
     for _ in range(5):
         place(node)
-    copied(node)
+    barrier(node)
     node.kill9()
     shutil.rmtree(node.data)
     (node.directory / "before").rename(node.data)
     node.start()
     place(node)
-    wait_until(lambda: database.ask("SELECT count(*) AS n FROM cafeteria.mypages") == [{"n": 2}], 30, "the orders that there are")
+    barrier(node)
+    assert database.ask("SELECT count(*) AS n FROM cafeteria.mypages") == [{"n": 2}]
     has_all_once(node, database)
 
 
@@ -191,22 +179,23 @@ def test_the_copy_loses_what_a_recovered_microservice_has_lost(tmp_path, databas
     request.addfinalizer(services.end)
     gateway, order = services.start().gateway, services.nodes["order"]
 
-    def await_orders(numbers):
+    def check_orders(numbers):
+        barrier(gateway)
         for rows in ("SELECT order_id AS id FROM cafeteria.mypages", "SELECT id FROM cafeteria.events WHERE type = 'Ordered'"):
-            wait_until_equal(lambda: sorted(row["id"] for row in database.ask(rows)), lambda: numbers, rows, 60)
+            assert sorted(row["id"] for row in database.ask(rows)) == numbers, rows
 
     def payments_schema():
         return database.ask("SELECT schema FROM cafeteria.copies WHERE shard = (SELECT min(event_offset % shards) FROM cafeteria.events WHERE context = 'payment')")
 
     kept = place_with_key(gateway)
-    published(database)
+    barrier(gateway)
     with losing_changes(order):
         services.wait_until_whole()
-        await_orders([kept, *(place_with_key(gateway) for _ in range(3))])
+        check_orders([kept, *(place_with_key(gateway) for _ in range(3))])
         untouched = payments_schema()
     order.start()
     services.wait_until_whole()
-    await_orders([kept, place_with_key(gateway)])
+    check_orders([kept, place_with_key(gateway)])
     assert payments_schema() == untouched != []
 
 
@@ -224,14 +213,15 @@ def test_a_database_that_refuses_is_told_of_and_tried_again(make_node, database)
     place(node)
     told = node.get("/actuator/health").json()
     assert told["status"] == "UP" and not told["components"]["viewCopy"]["connected"]
-    wait_until(lambda: '"shop\\" does not exist' in node.tail(), what="the reason")
+    await_log(node, '"shop\\" does not exist')
     database.do("CREATE DATABASE shop ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
-    wait_until(lambda: "ENCODING 'UTF8'" in node.tail(), 30, what="the reason")
+    await_log(node, "ENCODING 'UTF8'")
     database.do("DROP DATABASE shop WITH (FORCE)")
     database.do("CREATE DATABASE shop")
-    copied(node)
+    barrier(node)
 
 
+@pytest.mark.timed
 def test_a_stop_waits_for_no_server_that_is_silent(make_node):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         node = make_node({"postgresql.url": f"postgresql://127.0.0.1:{silent.getsockname()[1]}/shop"})
@@ -256,11 +246,10 @@ def test_in_a_cluster_the_next_leader_goes_on(tmp_path, database):
             leader.kill9()
             after = cluster.leader()
             place_with_key(after)
-            published(database)
-            wait_until(lambda: database.ask("SELECT count(*) AS n FROM cafeteria.mypages") == [{"n": total(after, "orders")}], 60, "all orders")
+            barrier(after)
+            assert database.ask("SELECT count(*) AS n FROM cafeteria.mypages") == [{"n": total(after, "orders")}]
             leader.start()
-        leader, followers = cluster.leader_and_followers()
-        has_all_once(leader, database, followers)
+        has_all_once(cluster.leader(), database)
 
 
 @pytest.mark.parametrize("system", ["cafeteria", "hotel"])
@@ -273,10 +262,11 @@ def test_the_copies_of_several_shards_are_shown_together(tmp_path, database, sys
             made = place_with_key(first, f"010{n:08}") if system == "cafeteria" else first.post("/books", json=stay).status_code
         assert made
         second.kill9()
-        answered(lambda: third.get("/mypages"))  # each shard has a leader again
-        wait_until(lambda: database.ask(f"SELECT count(*) AS n FROM pg_views WHERE schemaname = '{system}' AND viewname = 'events'") == [{"n": 1}], 60, "all have caught up")
-        wait_until(lambda: {row["id"] for row in database.ask(f"SELECT id FROM {system}.mypages")} == {number for number, _ in all_rows(third, "mypages")}, 30, "the rows of all")
-        wait_until(lambda: {row["event_offset"] for row in database.ask(f"SELECT event_offset FROM {system}.events")} == {e["offset"] for e in all_events(third)}, 30, "the events")
+        barrier(third)
+        assert database.ask(f"SELECT count(*) AS n FROM pg_views WHERE schemaname = '{system}' AND viewname = 'events'") == [{"n": 1}]
+        assert {row["id"] for row in database.ask(f"SELECT id FROM {system}.mypages")} == {number for number, _ in all_rows(third, "mypages")}
+        offsets = {row["event_offset"] for row in database.ask(f"SELECT event_offset FROM {system}.events")}
+        assert offsets == {e["offset"] for e in all_events(third)}
 
 
 def test_shards_that_begin_their_copies_at_the_same_time_do_not_fail(tmp_path, database):
@@ -284,22 +274,24 @@ def test_shards_that_begin_their_copies_at_the_same_time_do_not_fail(tmp_path, d
     blocker.stdin.write("BEGIN; CREATE SCHEMA cafeteria; SELECT 'begun';\n")
     blocker.stdin.flush()
     assert blocker.stdout.readline() == "begun\n"
-    with leader_of_three_shards(tmp_path, {"postgresql.url": database.url}):
-        wait_until(lambda: len(database.ask("SELECT pid FROM pg_locks WHERE NOT granted")) == 3, what="all three wait")
+    with leader_of_three_shards(tmp_path, {"postgresql.url": database.url}) as node:
+        wait_until(lambda: len(database.ask("SELECT pid FROM pg_locks WHERE NOT granted")) == 3, "all three wait")
         blocker.stdin.close()
         blocker.wait()
-        published(database)
+        barrier(node)
+        assert database.ask("SELECT 1 FROM pg_views WHERE schemaname = 'cafeteria'")
         assert "ERROR" not in (database.directory / "server.log").read_text()
 
 
 @pytest.mark.skipif(not is_privileged(), reason="Only root may stand in for the name server.")
+@pytest.mark.timed
 def test_a_name_server_that_says_nothing_delays_no_stop(make_node, tmp_path):
     resolver = tmp_path / "resolv.conf"
     resolver.write_text("nameserver 127.0.0.77\noptions timeout:30 attempts:1\n")
     with_resolver = ["unshare", "--mount", "sh", "-c", f'mount --bind {resolver} /etc/resolv.conf && exec "$0" "$@"']
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as name_server:
         name_server.bind(("127.0.0.77", 53))
-        name_server.settimeout(20)
+        name_server.settimeout(DEADLINE_S)
         node = make_node({"postgresql.url": "postgresql://database.example/shop"}, prefix=with_resolver)
         name_server.recv(512)
         begun = time.monotonic()
@@ -316,9 +308,9 @@ def test_a_forgotten_person_leaves_the_files_of_the_tables(make_node, database):
     node = make_node({"postgresql.url": database.url})
     for phone in ("01098765432", "01011112222"):
         place(node, phone)
-    published(database)
-    wait_until(lambda: len(database.ask("SELECT 1 FROM cafeteria.mypages")) == len(database.ask("SELECT 1 FROM cafeteria.sale_pages")) == 2, 60, "the copy")
+    barrier(node)
+    assert len(database.ask("SELECT 1 FROM cafeteria.mypages")) == len(database.ask("SELECT 1 FROM cafeteria.sale_pages")) == 2
     assert table_files_with("98765432")
     forget(node, "phoneNumber=01098765432")
     assert table_files_with("11112222") and not table_files_with("98765432")
-    has_all_once(node, database, node.peers.values())
+    has_all_once(node, database)

@@ -16,7 +16,7 @@ import tempfile
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "support"))
 
-from crema import Node, all_events, nothing_under_way, run_ok  # noqa: E402
+from crema import Node, all_events, barrier, run_ok  # noqa: E402
 from samples import SETTINGS, SYSTEMS, Sample  # noqa: E402
 
 SMALL = {"data.logSegmentBytes": 65536, "data.preallocateBytes": 0}
@@ -31,7 +31,7 @@ def write_data(system, directory):
     node = Node(directory, {**SETTINGS, **SMALL, **SYSTEMS[system].settings}, system=system).start()
     try:
         sample = Sample(node)
-        nothing_under_way(node)
+        barrier(node)
         rows = {name: [{field: row[field] for field in row if field != "_links"} for row in sample.rows(name)] for name in sample.collections}
         (directory / "expected.json").write_text(json.dumps({"events": all_events(node), "rows": rows}))
         node.kill9()

@@ -17,13 +17,12 @@ import requests
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 
 import extract  # noqa: E402
-from crema import REPOSITORY, order_body, wait_until  # noqa: E402
+from crema import DEADLINE_S, REPOSITORY, order_body, wait_until  # noqa: E402
 
 PAGE = (REPOSITORY / "docs" / "operate" / "kubernetes.md").read_text()
 SECTIONS = dict(re.findall(r"^##+ (.+?)\n(.*?)(?=^##|\Z)", PAGE, re.MULTILINE | re.DOTALL))
 ENDLESS = re.compile(r"kubectl (port-forward|get pods --watch)")
 ROLLED_OUT = "kubectl rollout status statefulset/crema --timeout=180s"
-READY_S = 60
 
 
 def block(section, number=0):
@@ -50,6 +49,13 @@ class Terminal:
         self.type(next(line for line in block("Self-healing", 2).splitlines() if line.startswith("helm upgrade")))
         self.type(ROLLED_OUT)
 
+    def await_pod(self, name, is_ready, restarts, **options):
+        wait_until(lambda: self.pod(name) == (is_ready, restarts), f"{name} is ready: {is_ready}, after {restarts} restarts", pause_s=1, **options)
+
+    def await_orders(self):
+        books = "kubectl exec crema-gateway-0 -- crema books || true"
+        wait_until(lambda: re.search(r"orders [1-9]", self.type(books)), "the first orders", pause_s=1)
+
     def pod(self, name):
         """Returns (ready, restart count) of the pod's container."""
         status = json.loads(self.type(f"kubectl get pod {name} -o json"))["status"]["containerStatuses"][0]
@@ -73,7 +79,7 @@ def test_one_node(terminal):
     door = subprocess.Popen(["kubectl", "port-forward", "service/crema", "8080"], stdout=subprocess.PIPE)
     try:
         door.stdout.readline()
-        assert requests.post("http://127.0.0.1:8080/orders", json=order_body("01012345678"), timeout=10).status_code == 201
+        assert requests.post("http://127.0.0.1:8080/orders", json=order_body("01012345678"), timeout=DEADLINE_S).status_code == 201
     finally:
         door.terminate()
         door.wait()
@@ -100,9 +106,9 @@ def test_three_nodes_begin_with_shards(terminal):
 def test_a_drained_node_is_sent_nothing(terminal):
     drain, _, add = block("Readiness").splitlines()
     terminal.type(drain)
-    wait_until(lambda: terminal.pod("crema-1") == (False, 0), READY_S, "crema-1 0/1")
+    terminal.await_pod("crema-1", is_ready=False, restarts=0)
     terminal.type(add)
-    wait_until(lambda: terminal.pod("crema-1") == (True, 0), READY_S, "crema-1 1/1")
+    terminal.await_pod("crema-1", is_ready=True, restarts=0)
 
 
 def test_a_killed_node_is_started_again(terminal):
@@ -115,7 +121,7 @@ def test_a_zombie_is_started_anew(terminal):
     terminal.type("\n".join(block("Public access").splitlines()[-2:]))
     terminal.upgrade(block("Self-healing", 1))
     terminal.type(block("Self-healing", 2))
-    wait_until(lambda: terminal.pod("crema-0") == (True, 1), 2 * READY_S, "crema-0 is started anew", pause_s=1)
+    terminal.await_pod("crema-0", is_ready=True, restarts=1, deadline_s=2 * DEADLINE_S)
 
 
 def test_a_circuit_opens(terminal):
@@ -153,12 +159,11 @@ def test_an_autoscaler_grows_and_shrinks_one_microservice_and_no_request_fails(t
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         siege = pool.submit(terminal.siege, "-c10", "-d0.1", "-t120S")
-        wait_until(lambda: re.search(r"orders [1-9]", terminal.type("kubectl exec crema-gateway-0 -- crema books || true")), READY_S,
-                   "the first orders", pause_s=1)
+        terminal.await_orders()
         terminal.type(grow)
-        wait_until(lambda: sale() == (3, 3), READY_S, "each of three pods leads a shard", pause_s=1)
+        wait_until(lambda: sale() == (3, 3), "each of three pods leads a shard", pause_s=1)
         terminal.type(shrink)
-        wait_until(lambda: sale() == (1, 1), READY_S, "the added pods have left", pause_s=1)
+        wait_until(lambda: sale() == (1, 1), "the added pods have left", pause_s=1)
         assert not siege.done(), "the load was over before the scaling"
         assert siege.result()["failed_transactions"] == 0 and siege.result()["availability"] == 100.0
 
@@ -173,9 +178,10 @@ def test_a_node_that_was_scaled_away_is_forgotten(terminal):
     terminal.type("helm test crema")
     out, back = block("Autoscaling", 1).splitlines()
     terminal.type(f"{out}\n{ROLLED_OUT}")
-    wait_until(lambda: "crema-3 " in terminal.type(block("Public access", 1)), READY_S, "crema-3 takes part", pause_s=1)
+    wait_until(lambda: "crema-3 " in terminal.type(block("Public access", 1)), "crema-3 takes part", pause_s=1)
     terminal.type(back)
-    wait_until(lambda: "crema-3 " not in terminal.type(block("Public access", 1)), 3 * READY_S, "the cluster forgets crema-3", pause_s=1)
+    wait_until(lambda: "crema-3 " not in terminal.type(block("Public access", 1)), "the cluster forgets crema-3",
+               deadline_s=2 * DEADLINE_S, pause_s=1)
     terminal.type("helm uninstall crema --wait; kubectl delete pvc --all")
 
 
@@ -184,12 +190,9 @@ def test_a_microservice_with_one_pod_is_redeployed_and_no_request_fails(terminal
     terminal.type(block("Microservices"))
     terminal.type("kubectl get statefulset -o name | xargs -n1 kubectl rollout status --timeout=180s")
 
-    def orders():
-        return int(re.search(r"orders (\d+) ", terminal.type("kubectl exec crema-gateway-0 -- crema books || true") + " orders 0 ")[1])
-
     with concurrent.futures.ThreadPoolExecutor() as pool:
         siege = pool.submit(terminal.siege, "-c10", "-d0.1", "-t90S")
-        wait_until(orders, READY_S, "the first orders", pause_s=1)
+        terminal.await_orders()
         for name in ("order", "sale"):  # the gateway forwards to the first, and payment asks the second
             terminal.type(block("Redeploy one microservice").replace("crema-order", f"crema-{name}"))
         assert not siege.done(), "the load was over before the update"
