@@ -157,9 +157,10 @@ print_first_commands() {
 build_the_rest() {
   local log=$source_dir/build/release-background.log
   echo "The other systems, the drills and the modules are being built in the background."
+  trap exit INT TERM HUP  # it runs as soon as the build has ended, so an interrupted build is not reported as a failure
   if nice -n 19 "$source_dir/tools/build.sh" release crema >"$log" 2>&1; then
     echo "The background build is complete."
-  elif ! grep -q 'interrupted by user' "$log"; then
+  else
     echo "The background build has failed. See $log" >&2
   fi
 }

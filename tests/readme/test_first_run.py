@@ -2,17 +2,19 @@
 
 import contextlib
 import os
+import signal
 import subprocess
 
 import pytest
 
 from checkout import Checkout
-from crema import BINARY, wait_until
+from crema import BINARY, DEADLINE_S, wait_until
 
 # Builds crema-cafeteria at once, and crema when the test has opened the gate.
 BUILD = """#!/bin/sh
 cd "$(dirname "$0")/../build/release"
-[ "$2" = crema-cafeteria ] || until [ -e ../../gate ]; do sleep 0.05; done
+[ "$2" = crema-cafeteria ] || {{ touch ../../building; until [ -e ../../gate ]; do sleep 0.05; done; }}
+[ ! -e ../../error ] || exit 1
 ln -sf "{programs}/$2" "$2"
 """
 
@@ -41,11 +43,35 @@ def test_the_node_and_its_commands_work_while_the_rest_is_built(fresh):
         first_line = drill.stdout.readline()
         (fresh.directory / "gate").touch()
         assert "needs the complete program" in first_line and "breaker" in drill.stdout.read()
-    wait_until(lambda: "The background build is complete." in fresh.said(), what="the end of the build")
+    fresh.await_output("The background build is complete.")
 
     fresh.type("./run.sh", "")
     assert served_by(fresh) == "crema"
     fresh.type("curl http://127.0.0.1:8080/orders/1", '{…"status":"Ordered",…}')
+
+
+def group_has_ended(process):
+    try:
+        os.killpg(process.pid, 0)
+    except ProcessLookupError:
+        return True
+    return False
+
+
+def test_an_interrupted_build_has_not_failed(fresh):
+    fresh.type("./run.sh", "")
+    wait_until((fresh.directory / "building").exists, "the background build")
+    os.killpg(fresh.nodes[-1].pid, signal.SIGINT)
+    assert fresh.nodes[-1].wait(DEADLINE_S) == 0
+    wait_until(lambda: group_has_ended(fresh.nodes[-1]), "the end of the build")
+    assert "background build" not in fresh.said()
+
+
+def test_a_failed_build_is_reported(fresh):
+    fresh.type("./run.sh", "")
+    (fresh.directory / "error").touch()
+    (fresh.directory / "gate").touch()
+    fresh.await_output("The background build has failed.")
 
 
 @pytest.mark.parametrize("arguments", ["hotel", "--set kafka.compression=gzip"])
