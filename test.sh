@@ -4,9 +4,9 @@
 #   ./test.sh -R storage                  in any mode, ctest's arguments select among that mode's tests
 #   ./test.sh --all                       what CI runs: also storage, Raft, the other unit tests and suites, the browser, third-party
 #                                         tools and sanitizers
-#   ./test.sh --soak                      every test, as each night: also thousands of seeds, many crashes, a million events for each of Kafka's
-#                                         clients, 10,000 paid orders, fuzzers, mutants, a model checker, instruction counts, every page, containers,
-#                                         the installed package and Kubernetes
+#   ./test.sh --soak                      every test, as each night: also more seeds and crashes, fuzzers, mutants, a model checker, the linters,
+#                                         instruction counts, every page, containers, the installed package and Kubernetes. It resumes after an
+#                                         interruption, and ends with a table of its pieces
 set -euo pipefail
 
 source_dir=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -23,8 +23,9 @@ say() { echo "$(date +%H:%M:%S) $*" >&2; }
 
 # run_ctest DIRECTORY [ctest arguments]. Most suites wait more than they work, so two run on each processor.
 failed=
+runner=("$source_dir/tests/progress.py" ctest --test-dir)
 run_ctest() {
-  "$source_dir/tests/progress.py" ctest --output-on-failure --no-label-summary --no-tests=error -j $((2 * $(nproc))) --test-dir "$@" || failed=yes
+  "${runner[@]}" "$@" --output-on-failure --no-label-summary --no-tests=error -j $((2 * $(nproc))) || failed=yes
   grep -sh '^Left out: ' "$1/Testing/Temporary/LastTest.log" | sort -u || true  # conftest.py writes these
 }
 
@@ -33,6 +34,10 @@ selection=("$@")
 test_and_exit() {
   if [[ ${#selection[@]} -gt 0 ]]; then
     run_ctest "$@" -LE "$skipped_label" "${selection[@]}"
+  elif [[ -n $soak ]]; then
+    say "Steps 2 and 3 of 3: all tests. After an interruption, ./test.sh --soak resumes here."
+    runner=("$source_dir/tests/soak.py")
+    run_ctest "$@"
   else
     say "Step 2 of 3: the C++ test cases."
     run_ctest "$@" -L cases -LE "$skipped_label"
@@ -54,7 +59,7 @@ if [[ -z $all$soak ]]; then
   test_and_exit "$build/release" -L default
 fi
 
-say "Step 1 of 3: building. On two cores, the first run of --all takes up to an hour, and --soak several hours."
+say "Step 1 of 3: building. On two cores, the first run of --all builds for about half an hour, and --soak for over an hour."
 if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_dir/tools/install-deps.sh" all; fi
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
 installing=$!
@@ -80,13 +85,13 @@ echo "subdirs(\"$build/release\")" >"$tests"
 fixed_layout=()
 setarch -R true 2>/dev/null && fixed_layout=(setarch -R)
 
-# [limit_s=SECONDS] add_run NAME COMMAND...: adds a test.
+# add_run NAME PROCESSORS COMMAND...: adds a test that keeps so many processors busy.
 add_run() {
-  local name=$1
-  shift
+  local name=$1 processors=$2
+  shift 2
   printf 'add_test("%s"' "$name" >>"$tests"
   printf ' [==[%s]==]' "$@" >>"$tests"
-  printf ')\nset_tests_properties("%s" PROPERTIES TIMEOUT %s RUN_SERIAL TRUE)\n' "$name" "${limit_s:-2700}" >>"$tests"
+  printf ')\nset_tests_properties("%s" PROPERTIES TIMEOUT 5400 COST 2000 PROCESSORS %s)\n' "$name" "$processors" >>"$tests"
 }
 
 for sanitizer in "${sanitizers[@]}"; do
@@ -95,12 +100,15 @@ for sanitizer in "${sanitizers[@]}"; do
   targets=("${targets[@]/%/_tests}")
   [[ -z $soak || $sanitizer != asan ]] || targets+=(fuzzers)
   "$source_dir/tools/build.sh" "$sanitizer" "${targets[@]}"
-  add_run "$sanitizer" "${fixed_layout[@]}" ctest --test-dir "$build/$sanitizer" --output-on-failure --no-tests=error -j "$(nproc)" \
+  add_run "sanitizers:$sanitizer" "$(nproc)" "${fixed_layout[@]}" ctest --test-dir "$build/$sanitizer" --output-on-failure --no-tests=error -j "$(nproc)" \
     -R "^($(IFS='|'; echo "${selected[*]}")):"
 done
-[[ -z $soak ]] || add_run fuzz ctest --test-dir "$build/asan" --output-on-failure --no-tests=error -R '^fuzz: ' -j 2
-[[ -z $soak ]] || add_run count "$source_dir/bench/run.sh" count --check
-[[ -z $soak ]] || limit_s=7200 add_run mutants "$source_dir/tests/mutants/run.py"
+if [[ -n $soak ]]; then
+  "$source_dir/tools/with-progress.sh" "Building the tree of the mutants" "$source_dir/tests/mutants/run.py" --build-only
+  add_run mutants 1 "$source_dir/tests/mutants/run.py"
+  add_run fuzzers 1 ctest --test-dir "$build/asan" --output-on-failure --no-tests=error -R '^fuzz: '
+  add_run "instruction counts" 1 env CREMA_BIN="$build/release/crema" "$source_dir/bench/run.sh" count --check
+fi
 
 export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-halt_on_error=1:print_stacktrace=1:suppressions=$source_dir/tools/cmake/ubsan.supp}

@@ -22,8 +22,8 @@ def minutes(seconds):
 
 
 class Progress:
-    def __init__(self, names):
-        self.began, self.names = time.monotonic(), names  # by number
+    def __init__(self, names, on_result):
+        self.began, self.names, self.on_result = time.monotonic(), names, on_result  # the names are by number
         self.running = {}  # start times, by test number
         self.left, self.failed = len(names), 0
 
@@ -35,9 +35,11 @@ class Progress:
             return False
         if ended := ENDED.match(line):
             total, number, passed = ended.groups()
-            if int(total) == len(self.names) and self.running.pop(number, None):
+            if int(total) == len(self.names) and (started_at := self.running.pop(number, None)):
+                outcome = "passed" if passed else "skipped" if "***Skipped" in line else "failed"
                 self.left -= 1
-                self.failed += not passed and "***Skipped" not in line
+                self.failed += outcome == "failed"
+                self.on_result(self.names[number], outcome, time.monotonic() - started_at)
             return not passed
         return True
 
@@ -48,9 +50,10 @@ class Progress:
         return f"Testing: {minutes(now - self.began)}. {self.left} of {len(self.names)} tests are left{failed}. Now: {running}"
 
 
-def main():
-    listed = subprocess.run([*sys.argv[1:], "--show-only"], capture_output=True, text=True, errors="replace").stdout
-    progress, ended = Progress(dict(LISTED.findall(listed))), threading.Event()
+def run(command, on_result=lambda name, outcome, seconds: None):
+    """Returns the exit code of ctest. The outcome of a test is "passed", "skipped" or "failed"."""
+    listed = subprocess.run([*command, "--show-only"], capture_output=True, text=True, errors="replace").stdout
+    progress, ended = Progress(dict(LISTED.findall(listed)), on_result), threading.Event()
 
     def speak():
         while not ended.wait(float(os.environ.get("CREMA_PROGRESS_S", 20))):
@@ -59,7 +62,7 @@ def main():
     speaker = threading.Thread(target=speak)
     speaker.start()
     try:
-        with subprocess.Popen(sys.argv[1:], stdout=subprocess.PIPE, text=True, errors="replace") as ctest:
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, errors="replace") as ctest:
             for line in ctest.stdout:
                 if progress.take(line):
                     print(line, end="", flush=True)
@@ -72,4 +75,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run(sys.argv[1:]))

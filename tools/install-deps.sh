@@ -61,7 +61,7 @@ wanted=("${build_packages[@]}")
 [[ "${1:-}" =~ ^(all|soak)$ ]] && wanted+=("${all_packages[@]}" "${package_packages[@]}")
 [[ "${1:-}" == soak ]] && wanted+=("${soak_packages[@]}")
 [[ "${1:-}" =~ ^(site|soak)$ ]] && wanted+=("${site_packages[@]}")
-[[ "${1:-}" == bench ]] && wanted+=("${bench_packages[@]}")
+[[ "${1:-}" =~ ^(bench|soak)$ ]] && wanted+=("${bench_packages[@]}")
 [[ "${1:-}" == package ]] && wanted+=("${package_packages[@]}")
 # For the Helm chart and third-party test tools. Any Go from 1.19 on will do.
 [[ "${1:-}" =~ ^(all|soak)$ ]] && ! command -v go >/dev/null && wanted+=(golang-go)

@@ -8,6 +8,7 @@ The file NAME.patch has three header lines, an empty line, and the output of `gi
 
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 from typing import NamedTuple
@@ -28,6 +29,7 @@ class Mutant(NamedTuple):
     targets: list
     pytest: list  # its arguments, or None
     ctest: str  # a regular expression, or None
+    sources: list  # the files that it changes
 
     def command(self, tree, build):
         """The command that runs the test in this tree. It exits with 0 if and only if the test passed."""
@@ -46,7 +48,8 @@ def read(file):
     words = shlex.split(fields["Fails"]) if fields["Fails"].startswith("pytest ") else None
     if words is not None and len(words) < 2:
         raise MutantError(f"{file.name}: pytest needs a path")
-    return Mutant(file.stem, file, fields["Breaks"], fields["Build"].split(), words[1:] if words else None, None if words else fields["Fails"])
+    return Mutant(file.stem, file, fields["Breaks"], fields["Build"].split(), words[1:] if words else None, None if words else fields["Fails"],
+                  re.findall(r"^\+\+\+ b/(.*)", diff, re.MULTILINE))
 
 
 def files(directory=DIRECTORY):

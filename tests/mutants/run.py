@@ -3,8 +3,8 @@
 
     tests/mutants/run.py [NAME…]       all of them, or some
 
-The copy is build/mutants; it is kept, so that a second run compiles only what a mutant touches. First the tests run without a mutant,
-where they must pass. Exit code 0 only if every mutant was killed.
+The copy is build/mutants, and it is kept. The files that mutants change are compiled separately there, so each mutant compiles only one
+file. First the tests run without a mutant, where they must pass. Exit code 0 only if every mutant was killed.
 """
 
 import argparse
@@ -17,7 +17,7 @@ import time
 import mutant
 
 TREE = mutant.REPOSITORY / "build" / "mutants"
-BUILD = TREE / "build" / "dev"
+BUILD = TREE / "build" / "release"
 LEFT_OUT = frozenset({"node_modules", "__pycache__", ".pytest_cache"})
 LEFT_OUT_AT_TOP = LEFT_OUT | {"build", "data", ".git"}
 TEST_LIMIT_S = 900
@@ -50,14 +50,15 @@ def run(command, limit_s=None):
         return None, (late.stdout or b"").decode(errors="replace")
 
 
+def configure():
+    sources = sorted({source for file in mutant.files() for source in mutant.read(file).sources})
+    code, said = run(["cmake", "--preset", "release", f"-DCREMA_FILES_TO_CHANGE={';'.join(sources)}"])
+    if code != 0:
+        sys.exit(said)
+
+
 def build(targets, what):
-    if not (BUILD / "build.ninja").exists():
-        compiler = next((name for name in ("clang++-14", "clang++") if shutil.which(name)), "c++")
-        code, said = run(["cmake", "-S", str(TREE), "-B", str(BUILD), "-G", "Ninja", f"-DCMAKE_CXX_COMPILER={compiler}", "-DCMAKE_BUILD_TYPE=Debug",
-                          "-DCMAKE_CXX_FLAGS_DEBUG=-O0 -g0"])
-        if code != 0:
-            sys.exit(said)
-    code, said = run(["ninja", "-C", str(BUILD), "--quiet", *targets])
+    code, said = run(["ninja", "-C", str(BUILD), "--quiet", "-j", str(len(os.sched_getaffinity(0))), *targets])
     if code != 0:
         print(said[-4000:], file=sys.stderr)
         return f"{what} does not compile"
@@ -83,15 +84,18 @@ def passes_without(one):
     return None if code == 0 else f"its test fails without it, too: {said[-4000:]}"
 
 
-def main(names):
+def main(names, only_builds):
     wanted = [mutant.read(file) for file in mutant.files() if not names or file.stem in names]
     unknown = set(names) - {one.name for one in wanted}
     if unknown or not wanted:
         sys.exit(f"no such mutant: {', '.join(sorted(unknown)) or '(there is none)'}")
     sync(mutant.REPOSITORY, TREE)
+    configure()
     print(f"building {len(wanted)} mutants' tests without them", flush=True)
     if wrong := build(sorted({target for one in wanted for target in one.targets}), "the tree"):
         sys.exit(wrong)
+    if only_builds:
+        return 0
     failures = []
     for at, one in enumerate(wanted, 1):
         start = time.monotonic()
@@ -106,4 +110,6 @@ def main(names):
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME")
-    sys.exit(main(parser.parse_args().names))
+    parser.add_argument("--build-only", action="store_true", help="build the tests without any mutant, and run nothing")
+    arguments = parser.parse_args()
+    sys.exit(main(arguments.names, arguments.build_only))

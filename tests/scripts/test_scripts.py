@@ -2,6 +2,7 @@
 
 import fcntl
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -192,6 +193,29 @@ def test_the_tests_say_what_runs_and_what_is_left(tmp_path):
     assert "1 of 3 tests are left, 1 failed. Now: slow (0:" in said[-1]
     assert "why\n" in said and not any("Passed" in line for line in said)
     assert "1 tests failed out of 3" in summary and process.returncode != 0
+
+
+def test_a_soak_resumes_and_repeats_no_test(tmp_path):
+    """The last test kills the first run, as a power cut would."""
+    if subprocess.run(["git", "-C", REPOSITORY, "rev-parse"], capture_output=True).returncode != 0:
+        pytest.skip("only a Git checkout can tell that its sources have not changed")
+    (tmp_path / "last.sh").write_text("""[ -e killed ] && exit
+until grep -qs bad:one soak.json; do sleep 0.05; done
+touch killed
+kill -9 0
+""")
+    (tmp_path / "CTestTestfile.cmake").write_text(
+        'add_test(good:one sh -c "echo good >>ran")\nadd_test(bad:one sh -c "echo bad >>ran; exit 1")\nadd_test(good:last sh last.sh)\n')
+
+    def soak():
+        return subprocess.run([sys.executable, "-B", REPOSITORY / "tests" / "soak.py", tmp_path], capture_output=True, text=True, start_new_session=True)
+
+    assert soak().returncode == -9
+    resumed = soak()
+    assert resumed.returncode == 1 and "Resuming: 1 of 3 tests are left." in resumed.stdout
+    assert re.search(r"^bad +1 +\S+ +1 failed\ngood +2 +\S+ +passed$", resumed.stdout, re.MULTILINE) and "Failed: bad:one" in resumed.stdout
+    assert (tmp_path / "ran").read_text().split() == ["good", "bad"]
+    assert "Resuming" not in soak().stdout and len((tmp_path / "ran").read_text().split()) == 4
 
 
 def test_what_is_left_out_is_named(tmp_path, monkeypatch):

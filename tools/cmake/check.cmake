@@ -1,4 +1,4 @@
-# `ninja check`: formatting, clang-tidy and the layering test. It is not part of the test run.
+# `ninja check`: formatting, clang-tidy and the layering test. Of the test runs, only --soak includes the linters.
 
 find_program(CLANG_FORMAT NAMES clang-format clang-format-14)
 find_program(CLANG_TIDY NAMES clang-tidy clang-tidy-14)
@@ -19,3 +19,8 @@ add_custom_target(check_layering COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/te
 add_custom_target(check_tidy COMMAND ${CMAKE_SOURCE_DIR}/tools/tidy.py ${CMAKE_BINARY_DIR} VERBATIM USES_TERMINAL COMMENT "clang-tidy")
 add_custom_target(check)
 add_dependencies(check check_format check_layering check_tidy)
+
+add_test(NAME "lint: clang-format" COMMAND ${CLANG_FORMAT} --dry-run -Werror ${check_files})
+add_test(NAME "lint: clang-tidy and thread safety" COMMAND ${CMAKE_SOURCE_DIR}/tools/tidy.py ${CMAKE_BINARY_DIR})
+set_tests_properties("lint: clang-format" PROPERTIES LABELS nightly)
+set_tests_properties("lint: clang-tidy and thread safety" PROPERTIES LABELS nightly TIMEOUT 5400 COST 3000 PROCESSORS ${cores})

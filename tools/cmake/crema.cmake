@@ -58,6 +58,7 @@ if(PROJECT_IS_TOP_LEVEL)
                   OUTPUT_VARIABLE changed_files ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
 endif()
 string(REPLACE "\n" ";" changed_files "${changed_files}")
+list(APPEND changed_files ${CREMA_FILES_TO_CHANGE})  # set by tests/mutants/run.py
 list(TRANSFORM changed_files PREPEND ${PROJECT_SOURCE_DIR}/)
 
 file(GLOB public_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/modules/*/include)  # installed as one directory
