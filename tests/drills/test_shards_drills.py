@@ -179,7 +179,8 @@ def test_oldest_and_newest_mean_time_also_after_a_restore(tmp_path):
     with leader_of_three_shards(tmp_path / "three", {}) as node:
         for phone in came:
             drink_of(node, place(node, phone))
-            time.sleep(0.002)  # creation times are in milliseconds, and must differ
+            now = time.time()  # creation times are in milliseconds, and must differ
+            wait_until(lambda: time.time() > now + 0.001, "the next millisecond")
         check(node)
         back_up(node, tmp_path / "backup")
     for shards in (2, 1):
