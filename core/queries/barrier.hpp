@@ -64,7 +64,7 @@ void from_json(const nlohmann::json& from, barrier_probe& probe);
 void to_json(nlohmann::json& to, const barrier_report& report);
 void from_json(const nlohmann::json& from, barrier_report& report);
 
-/// The report that stands for a shard which has not answered. `name`: as describe_shard() gives it.
+/// The report to use for a shard that has not answered. `name`: as describe_shard() gives it.
 barrier_report report_of_unavailable_shard(std::string name, std::string error);
 
 class barrier {
