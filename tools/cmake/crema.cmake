@@ -102,6 +102,8 @@ target_compile_options(crema_flags INTERFACE "$<${is_shipped}:-fdevirtualize;-fi
   "$<${is_shipped}:-foptimize-sibling-calls;-fpartial-inlining;-freorder-functions;-fstrict-aliasing>")
 # Symbols are bound at startup, so library calls do not need the PLT.
 target_compile_options(crema_flags INTERFACE -fno-plt)
+# Catch's assertions and CAF's macros contain __FILE__. With an absolute path in it, ccache could not reuse the unit in another checkout.
+target_compile_options(crema_flags INTERFACE "-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
 if(CREMA_PACKAGED)  # CI does not build with these flags, so a warning would first appear during a release
   target_compile_options(crema_flags INTERFACE -Wno-error "-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 endif()
