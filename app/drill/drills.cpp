@@ -661,7 +661,7 @@ constexpr const char* help_footer = R"(Drills:
 
 The example systems reimplement projects that were built with Spring and Kafka: the originals.
 A drill starts its own nodes and customers, and prints its results next to the original's.
-The nodes use free loopback ports and a directory in TMPDIR, and ignore CREMA_ variables.
+The nodes use free loopback ports and a directory in TMPDIR, and ignore the settings in CREMA_ variables.
 The nodes and the directory are removed at the end, also after Ctrl-C or kill.
 Exit code 1: a check failed, or the drill could not run.
 Examples:

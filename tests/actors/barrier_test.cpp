@@ -163,6 +163,17 @@ TEST_CASE("barrier: given a stalled view, then it waits for the view, and names 
   CHECK(b.has_ended());
 }
 
+TEST_CASE("barrier: given a failed view, then it ends, and names the view") {
+  testing::plain_node n;
+  const testing::fault always("view:a");
+  REQUIRE_FALSE(n.ask("account", {}, testing::deposit{1, "a"}).refused);
+  n.advance(100ms);
+  barrier b(1);
+  probe_five_times(n, b);
+  CHECK(b.has_ended());
+  CHECK(names_of(b) == names{"build statements: failed"});
+}
+
 TEST_CASE("barrier: given timers, then it waits for one that is due, and not for a later one") {
   testing::plain_node n;
   (void)n.ask("account", {}, testing::remind_later{100, "a"});
@@ -180,6 +191,10 @@ TEST_CASE("barrier: given timers, then it waits for one that is due, and not for
 TEST_CASE("barrier: given a backlog at the limit of listed traces, then one more message makes the report inconclusive") {
   slow_cafeteria shards(1);
   auto& n = shards[0];
+  // The messages of a stopped context count only as sent since the previous round. In the first round, messages count only as waiting.
+  const bool counts_sent = GENERATE(false, true);
+  if (counts_sent) n.switch_context("order", false);
+  const barrier_probe probe{.since = counts_sent ? 1U : 0U};
   const auto backlog_of = [&](std::size_t count) {
     const auto r = n.shared().records.new_record({});
     storage::stored_message m{.to = {n.system().context_named("order").index, 1, {}}, .payload = value::of(cafeteria::cancel_order{})};
@@ -188,7 +203,7 @@ TEST_CASE("barrier: given a backlog at the limit of listed traces, then one more
     n.shared().journal.append({.record = r});  // without a dispatch, so the messages stay
     n.run_until_idle();
     barrier_report report;
-    n.node().probe_barrier({}, [&](const result<barrier_report>& answer) { report = *answer; });
+    n.node().probe_barrier(probe, [&](const result<barrier_report>& answer) { report = *answer; });
     return report;
   };
   CHECK(backlog_of(barrier_report::traces_max).lists_all_traces);

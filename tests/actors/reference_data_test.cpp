@@ -132,6 +132,21 @@ TEST_CASE("reference data: given a shard that was cut off, then it is named, and
   CHECK(all.sells_at(2, 200));
 }
 
+TEST_CASE("reference data: given a shard that has missed a change, then a barrier waits until that shard has its copy") {
+  tills all;
+  const auto barrier_waits = [&] {
+    std::optional<barrier_report> report;
+    all[0].node().probe_barrier({.goal = {1, 1, 1}}, [&](const result<barrier_report>& answer) { report = *answer; });
+    all.wait(1s);
+    return report.value().pending.contains({"reference data", {}, "behind"});
+  };
+  all.miss_price(2, 200);
+  CHECK(barrier_waits());
+  all.cut_off({});
+  CHECK_FALSE(barrier_waits());
+  CHECK(all.stored_price(2) == 200);
+}
+
 TEST_CASE("reference data: given a new leader that missed a change, then it catches up before its first order") {
   tills all;
   all.miss_price(2, 200);
