@@ -13,7 +13,7 @@ _pytest.runner._update_current_test_var = lambda item, when: None
 
 
 def pytest_addoption(parser):
-    parser.addoption("--layout", choices=["process", "shards", "cluster", "microservices", "restarting"], default="process",
+    parser.addoption("--layout", choices=["process", "shards", "cluster", "microservices"], default="process",
                      help="what a test's node is (tests/support/layouts.py); choose the tests with -m every_layout")
 
 

@@ -240,7 +240,6 @@ foreach(layout cluster microservices)
   crema_pytest(layouts:${layout} 1200 ${contracts} --layout=${layout} -m every_layout
                ONLY tests/contract examples/cafe/tests examples/scanner/tests examples/subscriptions/tests modules/postgresql/tests)
 endforeach()
-crema_pytest(layouts:restarting 300 --layout=restarting -m every_layout ONLY tests/contract/test_idempotency.py)
 crema_pytest(drills 900 EXCEPT ${default_drills})
 crema_pytest(containers 1200)  # the first test builds all images, which begins with up to 900 s for Debian
 crema_pytest(packages 600)

@@ -5,11 +5,13 @@ import os
 import shutil
 import threading
 import time
+import uuid
 
 import pytest
 import requests
 
-from cluster import Cluster, answered, await_status, back_up, from_all_shards, insist, place_with_key, transfer_leadership
+from clients import Clients
+from cluster import BalancedCluster, Cluster, answered, await_status, back_up, from_all_shards, insist, place_with_key, transfer_leadership
 from crema import DEADLINE_S, await_log, drink_of, mypages, order_body, place, run, run_ok, total, wait_until
 
 
@@ -327,6 +329,28 @@ def test_all_nodes_stay_ready_while_the_lead_is_handed_over(cluster, phone):
             finally:
                 over.set()
         assert [probe.result() for probe in probes] == [0, 0, 0]
+
+
+@pytest.mark.timed  # HAProxy must notice a stopping node within http.drainDelayMs
+def test_behind_haproxy_each_order_with_a_key_is_stored_once_during_a_rolling_restart(tmp_path):
+    def place_twice():
+        key = {"Idempotency-Key": str(uuid.uuid4())}
+        number = place(site, "01012345678", headers=key)
+        assert place(site, "01012345678", headers=key) == number
+        return number
+
+    site = BalancedCluster(tmp_path, "cafeteria")
+    try:
+        site.start()
+        with Clients(place_twice, place_twice) as customers:
+            for node in site.cluster.nodes.values():
+                node.restart()
+                site.cluster.wait_for_members(site.cluster.nodes)
+                wait_until(site.sends_to_all, "HAProxy sends requests to all nodes")
+                customers.await_more(10)
+        assert total(site, "orders") == len(set(customers.results)) == len(customers.results)
+    finally:
+        site.stop()
 
 
 def test_any_node_makes_a_backup_that_a_node_alone_can_serve(cluster, make_node, phone, tmp_path):

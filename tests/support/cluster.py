@@ -7,7 +7,6 @@ import os
 import pathlib
 import re
 import subprocess
-import threading
 import uuid
 
 import requests
@@ -214,7 +213,6 @@ class BalancedCluster(Node):
         super().__init__(directory, system=system)
         # The delay lets HAProxy stop sending requests to a stopping node before its listener closes.
         self.cluster = Cluster(directory, system, {"http.drainDelayMs": 800, "cluster.shards": shards, "cluster.replicas": replicas})
-        self.over, self.restarting, self.failed = threading.Event(), None, None
 
     def launch(self):
         self.cluster.start()
@@ -232,27 +230,6 @@ class BalancedCluster(Node):
         told = self.output.read_text()
         return told.count(" is DOWN") == told.count(" is UP")
 
-    def restart_one_after_the_other(self):
-        """Restarts nodes until the end of the run, so that one of the three is always stopping, down or starting."""
-        def restart():
-            try:
-                while True:
-                    for name, node in self.cluster.nodes.items():
-                        if self.over.is_set():
-                            return
-                        node.restart()
-                        self.cluster.wait_for_members(self.cluster.nodes)
-                        wait_until(self.sends_to_all, "HAProxy sends requests to all nodes")
-            except BaseException as error:
-                self.failed = error
-                raise
-        self.restarting = threading.Thread(target=restart, daemon=True)
-        self.restarting.start()
-
     def stop(self):
-        self.over.set()
-        if self.restarting is not None:
-            self.restarting.join(2 * DEADLINE_S)
         self.kill9()
         self.cluster.end()
-        assert self.failed is None, self.failed

@@ -7,7 +7,6 @@ import subprocess
 
 import pytest
 
-from cluster import BalancedCluster
 from crema import Node, make_random
 from layouts import in_layout
 from postgresql import PROGRAMS, Database
@@ -91,11 +90,7 @@ def small_disk(tmp_path):
 @pytest.fixture(scope="module")
 def node(tmp_path_factory, request, layout):
     """One node with default settings for all tests of a file."""
-    directory, system = tmp_path_factory.mktemp("node"), system_of(request)
-    shared = BalancedCluster(directory, system) if layout == "restarting" else in_layout(layout)(directory, system=system)
-    shared.start()
-    if layout == "restarting":
-        shared.restart_one_after_the_other()
+    shared = in_layout(layout)(tmp_path_factory.mktemp("node"), system=system_of(request)).start()
     yield shared
     if shared.process is not None:
         shared.kill9() if shared.peers else shared.stop()

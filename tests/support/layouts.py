@@ -4,7 +4,6 @@ process        one process with one shard
 shards         one process with three shards
 cluster        three nodes with two replicas of each of three shards, so the node under test forwards some requests
 microservices  the gateway of a process for each context
-restarting     three nodes behind HAProxy during rolling restarts; only for the fixture `node`, and for requests with a key
 """
 
 from cluster import Cluster
@@ -20,7 +19,6 @@ GROUPS = {"cafe": [["order", "guestQuota"], ["shop", "menu", "picture"], ["drink
 
 def in_layout(layout, kind=Node, **attributes):
     """A class like `kind`, which is Node or derives from it. Its objects are whole systems."""
-    assert layout != "restarting", "only the fixture `node` has this layout"
     if layout == "shards":
         return type(kind.__name__, (kind,), {"base_settings": {**kind.base_settings, "cluster.shards": 3}})
     return kind if layout == "process" else type(kind.__name__, (WithPeers, kind), {"layout": layout, **attributes})
