@@ -217,6 +217,7 @@ class global_projector : public base_actor {
   }
 
   void fail(const storage::view_failure& failure) {
+    shared_.duties.fail(duty_names::view(view_.resource.collection), failure.what());
     if (std::exchange(last_error_, failure.what()) != failure.what())
       telemetry::log(telemetry::level::error, "a view is incomplete, and cannot be read until it has applied an event",
                      {{"name", view_.resource.collection}, {"error", failure.what()}});

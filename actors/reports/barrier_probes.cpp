@@ -1,6 +1,7 @@
 // A shard's answers to the probes of a barrier (core/queries/barrier.hpp).
 #include <algorithm>
 
+#include "actors/background/duty_names.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/runtime/inbox.hpp"
 #include "actors/supervision/services.hpp"
@@ -73,9 +74,13 @@ barrier_report probe_followers(services& shared, const storage::snapshot& now, c
   const auto in = shared.settings.place;
   barrier_report report;
   const auto builds = storage::unfinished_builds(now);
-  for (const auto& b : builds)
-    if (b.phase != storage::build_phase::removing)
-      report.pending.insert({"build", b.name, b.failed ? "failed" : "in progress", {}, b.failed});
+  for (const auto& b : builds) {
+    if (b.phase == storage::build_phase::removing) continue;
+    // The stored failure may be that of an earlier program. The build is blocked only once this leader has failed, too.
+    auto error = b.failed ? shared.duties.report(duty_names::view(b.name), shared.time.steady_ms(), {}).last_error : std::string();
+    const bool is_blocked = !error.empty();
+    report.pending.insert({"build", b.name, is_blocked ? "failed" : "in progress", std::move(error), is_blocked});
+  }
 
   const auto add_view = [&](const view_declaration& view) {
     if (std::ranges::count(builds, view.resource.collection, &storage::build_state::name) > 0) return;
