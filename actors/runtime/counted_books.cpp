@@ -229,7 +229,10 @@ counted_books::view counted_books::look(timestamp now, std::chrono::seconds pend
   catch_up();
   timestamp broken_before{now.ms - std::chrono::milliseconds(pending).count()};
   if (began_.ms == 0 || began_.ms >= broken_before.ms) broken_before = {};
-  const bool has_all = std::ranges::none_of(peers_, [](const peer& p) { return p.has_more || p.unanswered > unanswered_requests_max; });
+  // A silent shard matters only while a number is out of balance, because only then is that shard asked (next_exchange).
+  const bool has_all = std::ranges::none_of(peers_, [is_balanced = sums_.balanced()](const peer& p) {
+    return p.has_more || (!is_balanced && p.unanswered > unanswered_requests_max);
+  });
   const bool has_given_all = std::ranges::all_of(peers_, [](const peer& p) { return p.confirmed >= p.owed_before; });
   view v{log_.position(), at_, {}};
   for (std::size_t i = 0; i < locations_.system.books.size(); ++i) {

@@ -145,7 +145,9 @@ std::vector<steady_clock::time_point> workload::write_off_missing() {
 }
 
 void workload::verify(report& to) {
-  const bool balanced = nodes_.pass_barrier() && nodes_.request("GET", "/actuator/books").at("status") == "balanced";
+  const bool has_passed_barrier = nodes_.pass_barrier();
+  const auto books = nodes_.request("GET", "/actuator/books");
+  const bool balanced = has_passed_barrier && books.at("status") == "balanced";
   auto stored = stored_ids();
   std::ranges::sort(stored);
   const lock_guard lock(mutex_);
@@ -162,6 +164,7 @@ void workload::verify(report& to) {
                                             : "Other requests are stored only if their outcome was unknown (" + std::to_string(others) +
                                                   " of " + std::to_string(unknown_outcomes_) + ")");
   to.check(balanced, "The contexts agree with each other (the books balance)");
+  if (!balanced) print_line(has_passed_barrier ? "The books: " + books.dump() : "The requests have not had all their effects in time.");
 }
 
 }  // namespace crema::drill

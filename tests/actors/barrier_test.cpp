@@ -163,15 +163,65 @@ TEST_CASE("barrier: given a stalled view, then it waits for the view, and names 
   CHECK(b.has_ended());
 }
 
-TEST_CASE("barrier: given a failed view, then it ends, and names the view") {
+TEST_CASE("barrier: given a failed view, then it names the view as blocked, and waits for it again after a restart") {
   testing::plain_node n;
-  const testing::fault always("view:a");
+  testing::fault always("view:a");
   REQUIRE_FALSE(n.ask("account", {}, testing::deposit{1, "a"}).refused);
   n.advance(100ms);
   barrier b(1);
   probe_five_times(n, b);
   CHECK(b.has_ended());
-  CHECK(names_of(b) == names{"build statements: failed"});
+  REQUIRE(names_of(b) == names{"build statements: failed"});
+  CHECK_THAT(b.pending().begin()->error, Catch::Contains("view:a"));
+
+  always.heal();
+  n.crash();
+  while (!n.node().ready()) REQUIRE(n.step());
+  barrier after_restart(1);
+  probe_five_times(n, after_restart);
+  CHECK_FALSE(after_restart.has_ended());
+  n.advance(100ms);
+  probe_five_times(n, after_restart);
+  CHECK(after_restart.has_ended());
+  CHECK(names_of(after_restart).empty());
+}
+
+TEST_CASE("barrier: given a failed view of another microservice's events, then it names the view and its error") {
+  testing::stepped_shards shards(testing::test_system(), {}, testing::layout(1, true));
+  const testing::fault always("view:a");
+  shards.shard_of("account").send("account", {}, testing::deposit{1, "a"});
+  shards.wait(2s);
+  barrier b(shards.size());
+  for (int round = 0; round < 5 && !b.has_ended(); ++round) {
+    std::vector<barrier_report> reports;
+    for (shard_id s = 0; s < shards.size(); ++s)
+      shards[s].node().probe_barrier(b.probe_for(s), [&](const result<barrier_report>& r) { reports.push_back(*r); });
+    b.complete_round(reports);
+  }
+  REQUIRE(names_of(b) == names{"build statements: failed"});
+  CHECK_THAT(b.pending().begin()->error, Catch::Contains("view:a"));
+}
+
+TEST_CASE("barrier: given a silent shard that owes no amounts, when all amounts are counted, then the books are reported as balanced") {
+  slow_cafeteria shards(testing::layout(1, true));
+  shards.wait(1s);
+  shards.intercepts = [silent = shards.shard_of("customercenter").shared().settings.place.shard](const actors::message_batch& b) {
+    return b.from == silent && b.to != silent && b.context == actors::journal_piece::context;
+  };
+  shards.switch_context("drink", false);
+  shards.place();
+  shards.wait(3s);
+  shards.switch_context("drink", true);
+
+  // The earliest moment at which the books would let a barrier end.
+  const auto is_counted = [&] {
+    for (shard_id s = 0; s < shards.size(); ++s)
+      if (!shards[s].shared().books.has_counted(shards[s].shared().journal.durable())) return false;
+    return !shards.rows<cafeteria::drink>("drink").empty();
+  };
+  for (int step = 0; step < 10'000 && !is_counted(); ++step) shards.run_steps(1);
+  REQUIRE(is_counted());
+  for (shard_id s = 0; s < shards.size(); ++s) CHECK(shards[s].node().inspect("books").at("status") == "balanced");
 }
 
 TEST_CASE("barrier: given timers, then it waits for one that is due, and not for a later one") {
