@@ -5,7 +5,7 @@ import datetime
 import pytest
 
 from cafe import won
-from crema import CAFE, SETTABLE_CLOCK, all_events, all_rows, drink_of, run, run_ok, set_clock, set_status, wait_until
+from crema import CAFE, SETTABLE_CLOCK, all_events, all_rows, drink_of, run, run_ok, set_clock, set_status, total, wait_until
 from paying_shop import PayingShop, quick
 from sandbox import PROVIDERS
 
@@ -185,9 +185,9 @@ def test_the_daily_comparison_runs_once_and_finds_what_the_provider_lacks(shop, 
     sandbox.wait_until_idle()
     sandbox.delete(f"/sandbox/payments/{shop.at_provider(removed)['id']}")
     advance_clock(shop, days=1)
-    shop.wait_for("/reconciliations/1", status="Completed")  # the barrier does not cover a schedule
+    wait_until(lambda: total(shop.node, "reconciliations"), "the schedule")  # the barrier does not cover a schedule
     expect_items(shop, ("MissingPayment", -1000))
-    assert [run["run"] for _, run in all_rows(shop.node, "reconciliations")] == [1]
+    assert [(run["run"], run["status"]) for _, run in all_rows(shop.node, "reconciliations")] == [(1, "Completed")]
 
 
 def test_a_payment_for_an_order_that_a_restore_has_lost_is_an_item_at_once(shop, sandbox, restore):
