@@ -34,18 +34,18 @@ def depend_by(way, repository):
     return dict(os.environ)
 
 
-def sources_of(repository):
-    return {path: path.stat().st_mtime_ns for path in (repository / "crema").rglob("*")}
+def sources_of(directory):
+    return {path: path.stat().st_mtime_ns for path in directory.rglob("*")}
 
 
 @pytest.mark.builds
 @pytest.mark.parametrize("way", WAYS)
 def test_a_subproject_leaves_the_users_build_alone(repository, way):
     environment = depend_by(way, repository)
-    before = sources_of(repository)
+    before = sources_of(repository / "crema")
     build = repository / "build"
     run("cmake", "-B", build, "-G", "Ninja", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", cwd=repository, env=environment)
-    assert sources_of(repository) == before
+    assert sources_of(repository / "crema") == before
 
     steps = run("ninja", "-C", build, "-t", "commands", "all")
     assert not re.search(r"-Werror |behaviors/|ccache|OWN_LIBRARY", steps)
@@ -62,14 +62,24 @@ def test_a_subproject_leaves_the_users_build_alone(repository, way):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("way, generator", zip(WAYS, ("Unix Makefiles", "Ninja")))
-def test_a_subproject_builds_passes_its_tests_and_serves(repository, way, generator):
-    environment = depend_by(way, repository)
-    before = sources_of(repository)
-    run("cmake", "-B", "build", "-G", generator, "-DCMAKE_CXX_FLAGS_RELEASE=-O0", cwd=repository, env=environment)
+def test_a_checkout_builds_its_pages_outside_its_sources(repository):
+    """The source archive has the pages already. The rest of the build is the same for both, so only the next test compiles it."""
+    environment = depend_by("add_subdirectory", repository)
+    before = sources_of(repository / "crema")
+    run("cmake", "-B", "build", "-G", "Ninja", cwd=repository, env=environment)
+    run("cmake", "--build", "build", "--target", "crema_pages", cwd=repository, env=environment, timeout=1700)
+    assert sources_of(repository / "crema") == before
+
+
+@pytest.mark.long
+def test_a_subproject_builds_passes_its_tests_and_serves(repository):
+    environment = depend_by("FetchContent", repository)
+    run("cmake", "-B", "build", "-G", "Unix Makefiles", "-DCMAKE_CXX_FLAGS_RELEASE=-O0", cwd=repository, env=environment)
+    fetched = repository / "build/_deps/crema-src"
+    before = sources_of(fetched)
     run("cmake", "--build", "build", "--parallel", str(os.cpu_count()), cwd=repository, env=environment, timeout=1700)
     run("ctest", "--test-dir", "build", "--output-on-failure", cwd=repository)
-    assert sources_of(repository) == before
+    assert before and sources_of(fetched) == before
     terminal = Terminal(repository)
     try:
         terminal.type("build/tickets serve", "")

@@ -10,4 +10,4 @@ from page_fixtures import browser, check_accessibility, visit  # noqa: E402, F40
 
 
 def pytest_addoption(parser):
-    parser.addoption("--orders", type=int, default=60, help="how many orders are paid in test_proof.py, with each provider")
+    parser.addoption("--orders", type=int, default=60, help="the orders of test_whole_day_pages.py, and of each provider in test_proof.py")

@@ -3,6 +3,8 @@ a hostile client works on the load balancer and on each node.
 
 The test keeps its own totals from its own price list. Its cash drawer holds the customers' payments, minus the amounts that the pages said
 to return.
+
+    pytest examples/cafe/tests/test_whole_day_pages.py --orders 200 -s
 """
 
 import collections
@@ -247,8 +249,9 @@ def expect_figures(page, figures):
         expect(staff.figure(page, name)).to_have_text(f"₩{won:,}")
 
 
-@pytest.mark.parametrize("orders", [20, pytest.param(200, marks=pytest.mark.timeout(3600))])
-def test_a_whole_day_in_seoul(cafe, sandbox, orders):
+def test_a_whole_day_in_seoul(cafe, sandbox, request):
+    orders = request.config.getoption("--orders")
+    assert orders % (4 * WAVE) == 0, f"--orders must be a multiple of {4 * WAVE}"
     cafe.set_up()
     early = cafe.phones[0]
     early.goto(cafe.menu_url)

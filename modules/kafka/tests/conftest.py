@@ -11,6 +11,10 @@ from kafka_clients import Readers, address_of, use_python_clients  # noqa: E402
 use_python_clients()
 
 
+def pytest_addoption(parser):
+    parser.addoption("--events", type=int, default=1_000_000, help="the size of the backlog that each client reads in test_clients.py")
+
+
 def pytest_configure(config):
     config.addinivalue_line("markers", "long: only ./test.sh --soak runs it")
 

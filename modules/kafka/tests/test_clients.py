@@ -16,6 +16,7 @@ from topics import committed_of, event_lines, group_of, order
 from wrk import wrk
 
 EVERYDAY = ["java", "librdkafka", "kafkajs"]
+EVENTS_PER_ORDER = 4
 long = pytest.mark.long
 
 
@@ -54,28 +55,31 @@ def test_a_client_reads_over_a_restart_and_a_kill(make_node, make_readers, clien
 
 
 @pytest.fixture(scope="module")
-def a_million_events(tmp_path_factory):
-    node = Node(tmp_path_factory.mktemp("million")).start()
+def backlog(tmp_path_factory, request):
+    """A data directory, and the number of events that it has at least."""
+    events = request.config.getoption("--events")
+    node = Node(tmp_path_factory.mktemp("backlog")).start()
     try:
-        while node.get("/orders?size=1").json()["page"]["totalElements"] < 250_000:
-            wrk(node.directory, node.base + "/orders", order_body(amt=1), 2)
+        while node.get("/orders?size=1").json()["page"]["totalElements"] * EVENTS_PER_ORDER < events:
+            wrk(node.directory, node.base + "/orders", order_body(amt=1), 1)
         barrier(node)
     finally:
         node.stop()
-    yield node.data
+    yield node.data, events
     shutil.rmtree(node.data)
 
 
 @long
 @pytest.mark.parametrize("client", [*EVERYDAY, "kafka-python", "aiokafka", "franz-go", "sarama", "spring", "flink"])
-def test_a_client_reads_a_million_events_and_its_successor_none_of_them(make_node, make_readers, a_million_events, client):
+def test_a_client_reads_a_large_backlog_and_its_successor_none_of_it(make_node, make_readers, backlog, client):
     if client in ("franz-go", "sarama") and not has_go():
         pytest.skip("this client needs a newer Go")
     node = make_node(listening(), started=False)
-    shutil.copytree(a_million_events, node.data)
+    data, events = backlog
+    shutil.copytree(data, node.data)
     readers = make_readers(node.start())
-    readers.kill(read_over_a_restart_and_a_kill(readers, client, node, 1_000_000))
-    assert readers.count >= 1_000_000
+    readers.kill(read_over_a_restart_and_a_kill(readers, client, node, events))
+    assert readers.count >= events
     order(node, 10)
     count = sum(p["end"] for p in group_of(node)["partitions"])
     readers.start(client)
