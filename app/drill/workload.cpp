@@ -146,8 +146,13 @@ std::vector<steady_clock::time_point> workload::write_off_missing() {
 
 void workload::verify(report& to) {
   const bool has_passed_barrier = nodes_.pass_barrier();
-  const auto books = nodes_.request("GET", "/actuator/books");
-  const bool balanced = has_passed_barrier && books.at("status") == "balanced";
+  // A restarted node takes its leaderships back, possibly after the barrier. A new leader reports "pending" until it has recounted.
+  json books;
+  const auto have_result = [&] {
+    books = nodes_.request("GET", "/actuator/books");
+    return books.at("status") != "pending";
+  };
+  const bool balanced = has_passed_barrier && nodes_.eventually(have_result) && books.at("status") == "balanced";
   auto stored = stored_ids();
   std::ranges::sort(stored);
   const lock_guard lock(mutex_);

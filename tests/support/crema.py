@@ -430,10 +430,15 @@ def check_survives_kill9(node, paths):
 
 
 def books_balance(node):
-    """Asserts that all books balance after a barrier, and returns them by name."""
+    """Asserts that all books balance after a barrier, and returns them by name.
+
+    A shard may change its leader after the barrier. The shard is then missing, and its books are pending until the new leader has recounted."""
+    def result():
+        got = node.get("/actuator/books", headers=node.as_manager)
+        return got.ok and "Crema-Missing-Shards" not in got.headers and got.json()["status"] != "pending" and got
+
     barrier(node)
-    answer = wait_until(lambda: "Crema-Missing-Shards" not in (got := node.get("/actuator/books", headers=node.as_manager)).headers and got,
-                        "an answer of all shards")
+    answer = wait_until(result, "books of all shards that are not pending")
     assert answer.json()["status"] == "balanced", answer.text
     return {book["name"]: book for book in answer.json()["books"]}
 
