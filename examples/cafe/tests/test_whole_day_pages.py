@@ -249,6 +249,7 @@ def expect_figures(page, figures):
         expect(staff.figure(page, name)).to_have_text(f"₩{won:,}")
 
 
+@pytest.mark.timed  # the hostile client gets only idle processor time
 def test_a_whole_day_in_seoul(cafe, sandbox, request):
     orders = request.config.getoption("--orders")
     assert orders % (4 * WAVE) == 0, f"--orders must be a multiple of {4 * WAVE}"
