@@ -59,7 +59,7 @@ if [[ -z $all$soak ]]; then
   test_and_exit "$build/release" -L default
 fi
 
-say "Step 1 of 3: building. On two cores, the first run of --all builds for about half an hour, and --soak for over an hour."
+say "Step 1 of 3: building. On two cores, the first run of --all builds for 15 to 35 minutes, and --soak for about twice as long."
 if [[ -n $soak ]]; then "$source_dir/tools/install-deps.sh" soak; else "$source_dir/tools/install-deps.sh" all; fi
 "$source_dir/tools/with-progress.sh" "Installing the test tools" "$source_dir/tests/tools/install.sh" &
 installing=$!

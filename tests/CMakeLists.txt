@@ -154,7 +154,7 @@ add_test(NAME "simulation: 6 seeds of backups" COMMAND crema-sim --backup --seed
 add_test(NAME "simulation: two processes come to the same hashes"
          COMMAND bash -c [=[diff <("$0" --seeds 50 --verbose | head -n 50) <("$0" --seeds 50 --verbose | head -n 50)]=] $<TARGET_FILE:crema-sim>)
 
-# The soak's simulations. Each takes 10 to 30 seconds of a fast processor, to fit the soak's budget (docs/HACKING.md#the-soak). The seeds
+# The soak's simulations. Most take 10 to 30 seconds of processor time, to fit the soak's budget (docs/HACKING.md#the-soak). The seeds
 # follow those of CI, unless a test case asserts something about all its seeds together.
 function(crema_simulation subject seeds program)
   set(name "simulation: ${subject}, seeds ${seeds}")
