@@ -432,10 +432,14 @@ def check_survives_kill9(node, paths):
 def books_balance(node):
     """Asserts that all books balance after a barrier, and returns them by name.
 
-    A shard may change its leader after the barrier. The shard is then missing, and its books are pending until the new leader has recounted."""
+    In a cluster, a shard may change its leader after the barrier. The shard is then missing, and its books are pending until the new leader
+    has recounted. The books of a standalone node must balance at once."""
     def result():
         got = node.get("/actuator/books", headers=node.as_manager)
-        return got.ok and "Crema-Missing-Shards" not in got.headers and got.json()["status"] != "pending" and got
+        if not got.ok or "Crema-Missing-Shards" in got.headers:
+            return None
+        may_be_recounting = got.json()["status"] == "pending" and node.get("/actuator/cluster", headers=node.as_manager).status_code != 404
+        return None if may_be_recounting else got
 
     barrier(node)
     answer = wait_until(result, "books of all shards that are not pending")
