@@ -175,6 +175,7 @@ crema_simulation("microservices on nodes of their own" 7-16 crema-sim --microser
 crema_simulation("backups" 7-36 crema-sim --backup)
 crema_simulation("liveness" 1-84 crema-sim --liveness)
 crema_simulation("payments" 29-150 crema-sim --payments)
+crema_simulation("payments with refunds and a restore" 554-554 crema-sim --payments)
 crema_simulation("payments in clusters" 1-60 crema-sim --payments --nodes 3)
 crema_simulation("payments in shards" 1-80 crema-sim --payments --shards 3)
 crema_simulation("payments in microservices" 1-1 crema-sim --payments --microservices --nodes 3)
