@@ -76,7 +76,7 @@ barrier_report probe_followers(services& shared, const storage::snapshot& now, c
   const auto builds = storage::unfinished_builds(now);
   for (const auto& b : builds) {
     if (b.phase == storage::build_phase::removing) continue;
-    // The stored failure may be that of an earlier program. The build is blocked only once this leader has failed, too.
+    // The projection may have been corrected since the failure was stored. So the build is blocked only if it also fails on this leader.
     auto error = b.failed ? shared.duties.report(duty_names::view(b.name), shared.time.steady_ms(), {}).last_error : std::string();
     const bool is_blocked = !error.empty();
     report.pending.insert({"build", b.name, is_blocked ? "failed" : "in progress", std::move(error), is_blocked});

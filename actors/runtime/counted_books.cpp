@@ -229,7 +229,7 @@ counted_books::view counted_books::look(timestamp now, std::chrono::seconds pend
   catch_up();
   timestamp broken_before{now.ms - std::chrono::milliseconds(pending).count()};
   if (began_.ms == 0 || began_.ms >= broken_before.ms) broken_before = {};
-  // A silent shard matters only while a number is out of balance, because only then is that shard asked (next_exchange).
+  // Once the sums balance, next_exchange() stops polling the other shards. Earlier unanswered requests then no longer matter.
   const bool has_all = std::ranges::none_of(peers_, [is_balanced = sums_.balanced()](const peer& p) {
     return p.has_more || (!is_balanced && p.unanswered > unanswered_requests_max);
   });

@@ -63,7 +63,7 @@ def test_a_subproject_leaves_the_users_build_alone(repository, way):
 
 @pytest.mark.long
 def test_a_checkout_builds_its_pages_outside_its_sources(repository):
-    """The source archive has the pages already. The rest of the build is the same for both, so only the next test compiles it."""
+    """A checkout must build the pages, which the source archive already contains. The C++ code is the same, so only the next test compiles it."""
     environment = depend_by("add_subdirectory", repository)
     before = sources_of(repository / "crema")
     run("cmake", "-B", "build", "-G", "Ninja", cwd=repository, env=environment)
