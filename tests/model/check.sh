@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks every state of the model of chains with Spin, and that Spin finds each of the model's deliberate bugs.
+# Checks every state of the model of transactions with Spin, and that Spin finds each of the model's deliberate bugs.
 set -euo pipefail
 
 model=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.." && pwd)/docs/adr/0001-chains.pml
@@ -14,7 +14,8 @@ search() {
   ./pan -w22 >report
 }
 
-for scenario in OPPOSITE_ORDER MUTUAL NESTED RETURNING DUPLICATE CANCEL; do
+for scenario in OPPOSITE_ORDER MUTUAL NESTED RETURNING DUPLICATE CANCEL STALE_READ WRITE_SKEW NESTED_SKEW UNCHANGED_ANSWER READ_SKEW \
+  NESTED_READS LOST_UPDATE SIBLINGS REJECTION PARALLEL_REJECTIONS RECORDED_REJECTION; do
   search -O1 "$scenario"
   if ! grep -q 'errors: 0' report || grep -q -e 'too small' -e 'not completed' report; then
     cat report
@@ -27,23 +28,34 @@ while read -r bug scenario property; do
   search -O0 "$scenario" "$bug"
   if ! grep -q "assertion violated $property" report; then
     cat report
-    echo "$bug does not violate $property"
+    echo "$bug does not violate $property in $scenario"
     exit 1
   fi
-  echo "$bug violates $property"
+  echo "$bug violates $property in $scenario"
 done <<'END'
-NO_MARK               DUPLICATE  is_applied_once
-NO_INCARNATION        DUPLICATE  is_applied_once
-DECIDE_ON_INTENTS     CANCEL     ignores_dropped_steps
-ANSWER_FROM_INTENTS   DUPLICATE  ignores_dropped_steps
-ANSWER_PAST_INTENTS   CANCEL     is_serializable
-NO_WOUND              MUTUAL     has_no_deadlock
-REJOIN_AFTER_RESTART  MUTUAL     has_no_deadlock
-NO_INQUIRY            DUPLICATE  leaves_no_intent
-REPLY_BEFORE_SYNC     DUPLICATE  is_atomic
-VOTE_ON_EARLY_REPLY   NESTED     is_atomic
-VERDICT_BEFORE_SYNC   DUPLICATE  is_atomic
-CONFIRM_BEFORE_SYNC   DUPLICATE  is_atomic
-ABORT_ON_TIMEOUT      DUPLICATE  is_atomic
-ANSWER_WITHOUT_EPOCH  DUPLICATE  is_atomic
+NO_MARK                 DUPLICATE            is_applied_once
+NO_INCARNATION          DUPLICATE            is_applied_once
+DECIDE_ON_INTENTS       CANCEL               ignores_dropped_steps
+READ_FROM_INTENTS       DUPLICATE            ignores_dropped_steps
+READ_PAST_INTENTS       STALE_READ           agrees_with_real_time
+NO_SHARED_LOCK          WRITE_SKEW           is_serializable
+NO_LOCK_FOR_REJECTION   RECORDED_REJECTION   is_serializable
+NO_LOCK_FOR_REJECTION   PARALLEL_REJECTIONS  is_serializable
+UPGRADE_PAST_READERS    WRITE_SKEW           is_serializable
+NO_TURNS                SIBLINGS             is_serializable
+NO_VALIDATION           READ_SKEW            is_serializable
+VALIDATE_BEFORE_LOCK    WRITE_SKEW           is_serializable
+VALIDATE_WITHOUT_TOKEN  READ_SKEW            is_serializable
+VALIDATE_WHEN_DEPOSED   WRITE_SKEW           is_serializable
+HOLDER_QUEUES           LOST_UPDATE          has_no_deadlock
+NO_DETECTION            MUTUAL               has_no_deadlock
+NO_EDGE_FOR_UPGRADE     WRITE_SKEW           has_no_deadlock
+ABORT_WITHOUT_CYCLE     DUPLICATE            aborts_only_in_deadlock
+NO_INQUIRY              DUPLICATE            leaves_no_lock
+REPLY_BEFORE_SYNC       DUPLICATE            is_atomic
+VOTE_ON_EARLY_REPLY     NESTED               is_atomic
+DECISION_BEFORE_SYNC    DUPLICATE            is_atomic
+CONFIRM_BEFORE_SYNC     DUPLICATE            is_atomic
+ABORT_ON_TIMEOUT        DUPLICATE            is_atomic
+ANSWER_WITHOUT_EPOCH    DUPLICATE            is_atomic
 END
