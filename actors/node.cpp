@@ -21,7 +21,6 @@
 #include "actors/calls/call_dispatcher.hpp"
 #include "actors/calls/pause.hpp"
 #include "actors/messaging/arrivals.hpp"
-#include "actors/messaging/ask_message.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
 #include "actors/messaging/reference_message.hpp"
 #include "actors/messaging/shard_recovery.hpp"
@@ -30,6 +29,7 @@
 #include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/root_supervisor.hpp"
 #include "actors/supervision/services.hpp"
+#include "actors/transactions/remote/ask_message.hpp"
 #include "actors/view_copier.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/process/watchdog.hpp"
@@ -480,11 +480,11 @@ std::optional<rejection> node::overload() const {
 
 void node::submit(delivery_ptr d, milliseconds time_limit, response_handler on_answer) {
   auto& requests = shared_->requests;
-  const bool must_wait = ++requests.in_flight > settings_.queue_above || requests.queued > 0;
+  const bool must_wait = ++requests.in_flight > requests.running_max() || requests.queued > 0;
   const auto now_us = given_.time->steady_us();
   d->deadline_ms = now_us / 1000 + time_limit.count();
-  d->as<delivery::request>().on_answer = [count = &requests.in_flight, tell = std::move(on_answer)](command_response a) {
-    --*count;
+  d->as<delivery::request>().on_answer = [&requests, tell = std::move(on_answer)](command_response a) {
+    requests.note_response();
     tell(std::move(a));
   };
   if (const auto queue = must_wait ? shared_->directory.admission.get() : caf::actor())

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/transactions/step_builder.hpp"
+#include "actors/transactions/steps/step_builder.hpp"
 
 namespace crema::actors {
 

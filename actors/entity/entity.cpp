@@ -20,15 +20,16 @@ caf::behavior entity::make_behavior() {
       [this](delivery_ptr& d) { receive(std::move(d)); },
       [this](const ask_reply_ptr& r) {
         on_reply(*r);
+        if (blocked_ && !open_) blocked_->must_serve = true;
         go_on();
       },
       [this](locks_changed) {
-        expire_waiting();
+        reconsider_waiting();
         go_on();
       },
       [this](look_at_deadlines) {
         if (blocked_) blocked_->will_expire = false;
-        expire_waiting();
+        reconsider_waiting();
         go_on();
       },
       [this](load_more) {
@@ -36,7 +37,12 @@ caf::behavior entity::make_behavior() {
         load_and_decide(std::exchange(blocked_->slowed, nullptr));
         go_on();
       },
-      [this](delay_ended) { resume_delayed(); }, [this](const synced& s) { on_synced(s); },
+      [this](delay_ended) { resume_delayed(); },
+      [this](resume r) {
+        on_resume(r);
+        reconsider_waiting();
+        go_on();
+      },
       [this](retire) {
         ending_ = true;
         quit();
@@ -52,7 +58,7 @@ void entity::on_exit() {
     record_handled(*open_->cause, true, "restarted");
     open_->abort();
   }
-  if (blocked_ && blocked_->is_published) shared_.transactions.await_release(*lock_, lock_->released, nullptr, {});
+  if (blocked_ && blocked_->is_published) shared_.transactions.await(*lock_, nullptr, {}, {});
   open_.reset();
   blocked_.reset();
   if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
@@ -126,7 +132,8 @@ void entity::begin(delivery_ptr d) {
   was_late_ = d->deadline_ms != 0 && began_us_ / 1000 >= d->deadline_ms;
   if (!was_late_) d->start_own_time(began_us_);
   d->causes.clear();  // of an earlier attempt
-  d->synced.reset();
+  // A copy of reference data may lack the change that has caused this message.
+  if (d->is_durable() && shared_.references->may_be_changed_from(d->correlation.context)) d->locks_lookups = true;
   record_wait(*d);
   load_and_decide(std::move(d));
 }
@@ -172,10 +179,10 @@ void entity::load_and_decide(delivery_ptr d) {
       return report_failure(std::move(d), std::string("its state cannot be read: ") + e.what());
     }
   }
-  if (was_late_) return decide_or_wait(std::move(d));
+  if (was_late_) return decide(std::move(d));
   if (shared_.faults.watching() && intercept_by_fault(d)) return;
   const auto& s = shared_.contexts[declaration().index].settings;
-  if (d->is_durable() || s.slow_max.count() <= 0) return decide_or_wait(std::move(d));
+  if (d->is_durable() || s.slow_max.count() <= 0) return decide(std::move(d));
   stash_delivery(std::move(d));
   send_after(this, milliseconds(shared_.random.between(s.slow_min.count(), s.slow_max.count())), delay_ended{});
 }

@@ -2,7 +2,7 @@
 // passivation it is pooled and reused, because spawning and terminating an actor costs more than its work for an order.
 //
 // Spawned by its partition supervisor, which sends it all messages except partners' replies. Loads its state row on its first message.
-// While a chain holds the aggregate, by an intent or by a decision that waits for its partners, other deliveries wait here.
+// Deliveries that conflict with the locks of other transactions wait here. transactions/ has the rules for that.
 //
 // Each stage of a delivery has a file, entity_STAGE.cpp:
 //
@@ -12,9 +12,9 @@
 //                        waiting  asking
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <string>
@@ -24,9 +24,9 @@
 #include "actors/entity/command_checks.hpp"
 #include "actors/entity/entity_dependencies.hpp"
 #include "actors/entity/thread_share.hpp"
-#include "actors/entity/wait_queue.hpp"
 #include "actors/runtime/base_actor.hpp"
-#include "actors/transactions/state_loader.hpp"
+#include "actors/transactions/locks/lock_check.hpp"
+#include "actors/transactions/steps/state_loader.hpp"
 
 namespace crema::actors {
 
@@ -86,34 +86,13 @@ class entity : public base_actor {
   const char* name() const override { return "crema.entity"; }
 
  private:
-  // An ask to a partner.
-  struct question {
-    std::uint64_t ask = 0;  // 0: answered
-    std::array<std::uint8_t, 8> span_id{};
-    std::string_view what;
-    std::uint16_t context = 0;
-    std::uint64_t id = 0;  // 0: not known yet
-    std::int64_t began_us = 0;
-  };
-  // A decision that waits for its partners. If it is the root's, its chain aborts unless it has committed when this ends.
-  struct open_decision {
-    open_decision(chain_ptr of, transaction_manager* if_root) : chain(std::move(of)), root_of(if_root) {}
-    open_decision(const open_decision&) = delete;
-    open_decision& operator=(const open_decision&) = delete;
-    ~open_decision() { abort(); }
-    void abort() const {
-      if (root_of != nullptr) root_of->abort(*chain);
-    }
-
-    const chain_ptr chain;
-    transaction_manager* const root_of;
-    delivery_ptr cause;
-    std::vector<value> if_rejected;
-    std::vector<value> replies;         // of all rounds
-    std::vector<question> questions;    // of this round, whose replies are the last ones
-    std::optional<rejection> rejected;  // by the partner after the last of `questions`; the later ones no longer count
-  };
   using decision_ptr = std::unique_ptr<open_decision>;
+  struct addressed_ask {
+    shard_id shard = 0;
+    storage::address to;
+    value command;
+    bool continues_work = true;  // see delivery::ask
+  };
 
   // Allocated only while a delivery waits.
   struct blocked_state {
@@ -122,15 +101,14 @@ class entity : public base_actor {
     std::unique_ptr<state_loader> outdated;  // the state for which the slowed delivery waits
     std::list<delivery_ptr> backlog;         // deliveries behind the slowed one, in order
     wait_queue waiting;                      // for a chain
-    bool slowed_has_waited = false;          // it returns to its place among those
+    bool must_serve = false;                 // a command that waits may be able to run
     bool will_expire = false, is_published = false;
   };
   // To itself
   struct delay_ended {};
   struct load_more {};  // the next step of a refold
   struct look_at_deadlines {};
-  struct synced {  // also ends the wait for a thread
-    std::shared_ptr<const sync_result> result;
+  struct resume {                // after suspend()
     std::uint64_t decision = 0;  // the value of asks_ for an open decision; 0: for the slowed delivery
   };
 
@@ -139,7 +117,8 @@ class entity : public base_actor {
   enum class progress : std::uint8_t {
     done,
     must_wait,
-    outdated,  // nothing was done, and another attempt may succeed
+    outdated,     // nothing was done, and another attempt may succeed
+    must_repeat,  // likewise, but only an attempt of the whole transaction
   };
 
   void on_abandoned(const std::string& report) override;
@@ -160,32 +139,49 @@ class entity : public base_actor {
   bool misbehave_in_step(const fired_fault& f, delivery_ptr& d);
 
   // entity_waiting.cpp
-  void decide_or_wait(delivery_ptr d);
-  void wait(delivery_ptr d);
+  lock_waiter waiter_for(delivery_ptr d) const;
+  void wait(delivery_ptr d, decision_ptr so_far, blocked_attempt blocked);
+  void wait_behind_messages(delivery_ptr d);
+  void put_back(delivery_ptr d);
+  void announce_wait(lock_waiter& waiter);
+  void reconsider_waiting();
   void serve_waiting();
-  bool holds_aggregate(const chain& c);
-  bool try_again(delivery_ptr& d);
-  void publish_waiting(std::uint64_t released);
-  void expire_waiting();
+  bool try_again(lock_waiter& waiter);
+  void abort_waiter(lock_waiter& waiter, lock_reason why);
+  rejection rejection_for(lock_reason why, const blocker_list& blockers) const;
+  void give_up(delivery_ptr d, decision_ptr so_far, const rejection& why);
+  void publish_waiting();
   bool has_lock();
 
   // entity_deciding.cpp
-  std::uint64_t suspend(delivery_ptr d, decision_ptr so_far);
-  void await_thread(delivery_ptr d, decision_ptr so_far);
-  void await_sync(sync_goal goal, delivery_ptr d, decision_ptr so_far);
-  void on_synced(const synced& s);
-  bool decide(delivery_ptr& d, decision_ptr so_far, bool has_turn);
-  bool is_obsolete(const delivery_ptr& d);
+  resume suspend(delivery_ptr d, decision_ptr so_far);
+  std::function<void()> suspend_until_called(delivery_ptr d, decision_ptr so_far);
+  void on_resume(resume r);
+  void continue_decision();
+  void decide(delivery_ptr d, decision_ptr so_far = nullptr);
+  bool attempt(delivery_ptr& d, decision_ptr& so_far, blocked_attempt& blocked);
   bool may_overlap(const delivery& d) const;
-  progress try_to_decide(delivery_ptr& d, decision_ptr& so_far, bool has_turn);
-  result<outcome> decide_first(const delivery& d, const given& inputs) const;
-  progress act(delivery_ptr& d, decision_ptr& so_far, result<outcome>& decided, const lock_view& seen, timestamp at);
+  progress try_to_decide(delivery_ptr& d, decision_ptr& so_far, blocked_attempt& blocked);
+  result<outcome> run_rule(const delivery& d, const open_decision* so_far, const given& inputs) const;
+  void decide_on_pending_state(const delivery& d, result<outcome>& decided, lock_check& check, const given& inputs,
+                               const reference_data::reading& references);
+  read_lock read_of(const delivery& d, const result<outcome>& decided, timestamp at) const;
+  bool must_lock_lookups(delivery& d, const open_decision* so_far, const result<outcome>& decided, const lookup_results& lookups);
+  progress await_reference_data(delivery_ptr& d, decision_ptr& so_far, const reference_data::reading& references);
+  progress reply_with_collection(delivery_ptr& d);
+  progress conclude(delivery_ptr& d, decision_ptr& so_far, result<outcome>& decided, value next, const lock_view& seen, timestamp at);
 
   // entity_asking.cpp
-  void send_asks(delivery_ptr& d, outcome&& o, decision_ptr& so_far);
-  void send_ask(delivery_ptr ask, bool keeps_number);
+  void send_asks(delivery_ptr& d, decision_ptr& so_far, lookup_results&& first_lookups, outcome&& o);
+  void lock_for_lookup(delivery_ptr& d, decision_ptr& so_far, lookup_results&& first_lookups, reference_data::reading::need what);
+  void validate_remote_reads(delivery_ptr& d, decision_ptr& so_far);
+  decision_ptr begin_decision(delivery& d, lookup_results&& lookups);
+  std::int64_t begin_round(open_decision& c, open_decision::round kind, std::size_t asks) const;
+  std::int64_t deadline_of_asks(const delivery& d, std::int64_t now_ms) const;
+  void send_ask(const delivery& d, open_decision& c, addressed_ask&& what, std::int64_t now_us);
+  void await_replies(delivery_ptr& d, decision_ptr& so_far);
   void on_reply(ask_reply& r);
-  void fail_decision(decision_ptr failed, const rejection& why);
+  void fail_decision(decision_ptr failed, rejection why);
   void repeat(delivery_ptr d, const open_decision& aborted);
 
   // entity_recording.cpp
@@ -196,7 +192,7 @@ class entity : public base_actor {
   bool wakes_pending_aggregate(const storage::journal_record& r) const;
   void note_appended(delivery& d, const storage::record_ptr& written, std::uint64_t last_sequence);
   storage::record_ptr consume_by(delivery& d, std::shared_ptr<storage::journal_record> r);
-  void record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why);
+  progress record_rejected_chain(const delivery_ptr& d, outcome& o, value next, rejection why);
   void depend_on_own_records(delivery& d) const noexcept;
 
   // entity_refusing.cpp
@@ -209,7 +205,7 @@ class entity : public base_actor {
   // entity_spans.cpp
   void record_wait(const delivery& d);
   void record_handled(const delivery& d, bool failed, std::string_view note = {});
-  void record_answered(const delivery& asker, const question& q, const ask_reply& r);
+  void record_answered(const delivery& asker, const open_decision::question& q, const ask_reply& r);
 
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
   step_builder steps() const noexcept { return {shared_, declaration(), step_}; }

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/runtime/faults.hpp"
-#include "actors/transactions/step_dependencies.hpp"
+#include "actors/transactions/steps/step_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {

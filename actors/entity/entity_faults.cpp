@@ -10,7 +10,7 @@ void entity::resume_delayed() {
     return send_after(this, look_again_within, delay_ended{});
   h.hung_by = 0;
   busy_ = false;
-  decide_or_wait(std::exchange(h.slowed, nullptr));
+  decide(std::exchange(h.slowed, nullptr));
   go_on();
 }
 

@@ -128,12 +128,12 @@ storage::record_ptr entity::consume_by(delivery& d, std::shared_ptr<storage::jou
 }
 
 // Records the `if_rejected` events of a failed chain. The caller still gets the rejection.
-void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> events, rejection why) {
+entity::progress entity::record_rejected_chain(const delivery_ptr& d, outcome& o, value next, rejection why) {
   const auto seen = lock_ ? shared_.transactions.look(*lock_, nullptr, state_) : lock_view{};
-  outcome o;
-  o.events = std::move(events);
-  auto next = steps().folded(state_.fields, o.events);
-  if (state_.exists() && checks().check_next_owner(*d, next)) return refuse(d, std::move(why));
+  if (state_.exists() && checks().check_next_owner(*d, next)) {
+    refuse(d, std::move(why));
+    return progress::done;
+  }
   auto history = d;
   if (!d->is_durable()) {
     history = std::make_shared<delivery>(shared_.dispatcher, delivery::request{});  // a placeholder; the real caller gets the rejection
@@ -142,8 +142,9 @@ void entity::record_rejected_chain(const delivery_ptr& d, std::vector<value> eve
     history->payload = d->payload;
     copy_origin(*history, *d);
   }
-  if (record(history, nullptr, o, std::move(next), seen, shared_.records.now()) != progress::done || !d->is_durable())
-    refuse(d, std::move(why));
+  if (record(history, nullptr, o, std::move(next), seen, shared_.records.now()) != progress::done) return progress::must_repeat;
+  if (!d->is_durable()) refuse(d, std::move(why));
+  return progress::done;
 }
 
 // A response may depend on state that is not durable yet.

@@ -26,7 +26,7 @@ void entity::record_handled(const delivery& d, bool failed, std::string_view not
                         d.marked});
 }
 
-void entity::record_answered(const delivery& asker, const question& q, const ask_reply& r) {
+void entity::record_answered(const delivery& asker, const open_decision::question& q, const ask_reply& r) {
   auto own = asker.trace;
   own.span_id = q.span_id;
   const bool failed = r.refused && is_operational_error(r.refused->kind);

@@ -1,80 +1,127 @@
-// How deliveries wait while another chain holds the aggregate (docs/transactions.md).
-#include <functional>
+// How commands wait while other transactions hold the aggregate (docs/transactions.md).
+#include <algorithm>
 
 #include "actors/entity/entity.hpp"
+#include "core/base/text/text.hpp"
+#include "core/declaration/microservices.hpp"
 
 namespace crema::actors {
 
-// An ask that serve_waiting would let pass must not count as waiting, or its chain would be taken for a part of a deadlock.
-void entity::decide_or_wait(delivery_ptr d) {
-  const bool has_turn =
-      !has_waiting() || (d->chain() && may_overlap(*d) && blocked_->waiting.lets_pass(*d, std::bind_front(&entity::may_overlap, this)));
-  if (!decide(d, nullptr, has_turn)) wait(std::move(d));
+lock_waiter entity::waiter_for(delivery_ptr d) const {
+  if (!d->chain() && d->age.number == 0) d->age = shared_.transactions.next_age();
+  return {d, d->chain(), d->chain() ? d->chain()->age : d->age, d->is_durable() ? 0 : d->deadline_ms};
 }
 
-void entity::wait(delivery_ptr d) {
-  const auto& waiter = d->chain();
-  shared_.transactions.note_wait(declaration().index, waiter, waiter ? caf::actor_cast<caf::actor>(this) : nullptr);
-  shared_.spans.mark(mark_kind::conflict, *d);
-  who_.gauge->step_began_us.store(0, std::memory_order_relaxed);
-  if (waiter) {
-    d->stop_own_time();
-    if (const auto& ask = d->as<delivery::ask>(); ask.own_time_since_us) send_to(ask.reply_to, ask_waits{ask.number});
-  } else if (d->age.number == 0) {
-    d->age = shared_.transactions.next_age();
+// A decision holds other locks while it waits, so it has the time limit of an ask.
+void entity::wait(delivery_ptr d, decision_ptr so_far, blocked_attempt blocked) {
+  auto waiter = waiter_for(std::move(d));
+  const auto now_ms = shared_.time.steady_ms();
+  waiter.attempt = std::move(blocked);
+  if (so_far) {
+    waiter.is_decision = true;
+    waiter.transaction = so_far->chain;
+    waiter.deadline_ms = deadline_of_asks(*waiter.command, now_ms);
+    (open_ = std::move(so_far))->cause = waiter.command;
   }
-  make_blocked_state().waiting.add(std::move(d));
+  announce_wait(waiter);
+  if (!make_blocked_state().waiting.add(waiter, now_ms)) abort_waiter(waiter, rule_on(waiter.attempt.request).reason);
+}
+
+void entity::wait_behind_messages(delivery_ptr d) {
+  auto waiter = waiter_for(std::move(d));
+  announce_wait(waiter);
+  blocked_->waiting.add_later_message(std::move(waiter));
+}
+
+void entity::put_back(delivery_ptr d) {
+  make_blocked_state().waiting.put_back(waiter_for(std::move(d)));
+  blocked_->must_serve = true;
+}
+
+// An ask that waits gives up its slot in the bulkhead, which the holder of the lock may need.
+void entity::announce_wait(lock_waiter& waiter) {
+  auto& d = *waiter.command;
+  d.stop_own_time();
+  if (std::exchange(waiter.has_waited, true)) return;
+  shared_.transactions.note_wait(declaration().index);
+  shared_.spans.mark(mark_kind::conflict, d);
+  who_.gauge->step_began_us.store(0, std::memory_order_relaxed);
+  if (d.own_time_since_us() != nullptr) send_to(d.as<delivery::ask>().reply_to, ask_waits{d.as<delivery::ask>().number});
+}
+
+// Something has happened that may let commands run, or ends their wait.
+void entity::reconsider_waiting() {
+  if (open_ && !open_->chain->is_open()) fail_decision(std::move(open_), chain_has_ended());
+  if (blocked_) blocked_->must_serve = true;
 }
 
 void entity::serve_waiting() {
-  if (busy_ || ending_ || !(has_waiting() || blocked_->is_published) || !has_lock()) return;
-  const auto released = lock_->released.load();
-  blocked_->waiting.serve({.is_ready = [this] { return !busy_ && !ending_; },
-                           .may_overlap = [this](const delivery& ask) { return may_overlap(ask); },
-                           .holds_aggregate = [this](const delivery& ask) { return holds_aggregate(*ask.chain()); },
-                           .try_now = [this](delivery_ptr& d) { return try_again(d); }});
-  if (!ending_) publish_waiting(released);
+  auto& b = *blocked_;
+  const auto is_ready = [this] { return !busy_ && !ending_; };
+  while (is_ready() && std::exchange(b.must_serve, false)) {
+    const wait_queue::server self{is_ready, [this](lock_waiter& w) { return try_again(w); },
+                                  [this](lock_waiter& w, lock_reason why) { abort_waiter(w, why); }};
+    if (!b.waiting.serve(self, shared_.time.steady_ms())) b.must_serve = true;
+  }
+  if (!ending_ && (has_waiting() || b.is_published) && has_lock()) publish_waiting();
 }
 
-bool entity::holds_aggregate(const chain& c) {
-  aggregate_state unused;
-  return (open_ && open_->chain.get() == &c) || shared_.transactions.look(*lock_, &c, unused).has_own;
-}
-
-// Returns false if the delivery still waits.
-bool entity::try_again(delivery_ptr& d) {
-  if (d->is_abandoned()) {
+// Returns false if the command still waits.
+bool entity::try_again(lock_waiter& waiter) {
+  auto& d = waiter.command;
+  decision_ptr so_far;
+  if (waiter.is_decision) {
+    (so_far = std::move(open_))->cause.reset();
+  } else if (d->is_abandoned()) {
     shared_.dispatcher.refuse(*d, caller_has_gone());
     return true;
+  } else {
+    d->began_us = shared_.time.steady_us();
+    was_late_ = false;
   }
-  d->began_us = shared_.time.steady_us();
-  was_late_ = false;
-  d->start_own_time(d->began_us);
-  const bool is_taken = decide(d, nullptr, true);
-  if (!is_taken) d->stop_own_time();
-  blocked_->slowed_has_waited = busy_;
-  return is_taken;
+  d->start_own_time(shared_.time.steady_us());
+  if (attempt(d, so_far, waiter.attempt)) return true;
+  if (so_far) (open_ = std::move(so_far))->cause = d;
+  announce_wait(waiter);
+  return false;
 }
 
-void entity::publish_waiting(std::uint64_t released) {
+void entity::abort_waiter(lock_waiter& waiter, lock_reason why) {
+  give_up(std::move(waiter.command), waiter.is_decision ? std::move(open_) : nullptr, rejection_for(why, waiter.attempt.blockers));
+}
+
+rejection entity::rejection_for(lock_reason why, const blocker_list& blockers) const {
+  const auto& name = declaration().name;
+  if (why == lock_reason::transaction_ended) return chain_has_ended();
+  if (why == lock_reason::deadline) return rejection::timed_out("The deadline passed before '" + name + "' could handle the request.");
+  const auto aggregate = name + " " + std::to_string(who_.id);
+  const auto in_doubt = std::ranges::find_if(*blockers, &chain::is_in_doubt);
+  if (in_doubt == blockers->end()) return rejection::overloaded("Too many requests wait for " + aggregate + ".");
+  const auto shard = capitalized(describe_shard(shared_.system, {(*in_doubt)->id.shard, shared_.settings.place.shards}));
+  return rejection::overloaded(shard + " does not answer, and one of its transactions has locked " + aggregate + ".");
+}
+
+// Ends a command that rule_on() has aborted.
+void entity::give_up(delivery_ptr d, decision_ptr so_far, const rejection& why) {
+  if (so_far) {
+    so_far->cause = std::move(d);
+    so_far->if_rejected.clear();  // no ask has failed
+    return fail_decision(std::move(so_far), why);
+  }
+  enter(*d);
+  record_handled(*d, !d->chain() || d->chain()->is_open(), name_of(why.kind));
+  refuse(d, why);
+}
+
+void entity::publish_waiting() {
   auto& b = *blocked_;
   b.is_published = has_waiting();
-  if (!b.is_published) return shared_.transactions.await_release(*lock_, released, nullptr, {});
-  shared_.transactions.await_release(*lock_, released, caf::actor_cast<caf::actor>(this),
-                                     {b.waiting.size(), b.waiting.oldest_chain(), open_ ? open_->chain : nullptr});
-  if (!std::exchange(b.will_expire, true)) send_after(this, look_at_deadlines_every, look_at_deadlines{});
-}
-
-void entity::expire_waiting() {
-  if (open_ && !open_->chain->is_open()) fail_decision(std::move(open_), chain_has_ended());
-  if (!blocked_) return;
-  const auto has_expired = [this](const delivery_ptr& d) {
-    if (d->is_durable() || ((!d->chain() || d->chain()->is_open()) && shared_.time.steady_ms() < d->deadline_ms)) return false;
-    enter(*d);
-    return is_obsolete(d);
+  const auto summary = [&] {
+    return aggregate_lock::queue{b.waiting.size(), b.waiting.oldest_transaction(), open_ ? open_->chain : nullptr};
   };
-  blocked_->waiting.remove_asks_if(has_expired);
-  if (!blocked_->will_expire) blocked_->waiting.remove_commands_if(has_expired);  // not for each release, as there may be many
+  shared_.transactions.await(*lock_, caf::actor_cast<caf::actor>(this), b.waiting.take_changed_waits(),
+                             b.is_published ? summary() : aggregate_lock::queue{});
+  if (b.is_published && !std::exchange(b.will_expire, true)) send_after(this, look_at_deadlines_every, look_at_deadlines{});
 }
 
 // Makes one if there is none. Returns false if this entity has been replaced, and terminates it.

@@ -26,7 +26,7 @@ class admission : public base_actor {
                     const auto* const pool = actor_scheduler::pool_of(home_system());  // virtual time passes only while actors are idle
                     const bool is_idle =
                         (pool == nullptr || pool->runs_only_caller()) && shared_.journal.depth() < shared_.settings.queue_above;
-                    start_requests(is_idle ? running_max_ / 2 + 1 : 0);
+                    start_requests(is_idle ? shared_.requests.running_max() / 2 + 1 : 0);
                   });
   }
 
@@ -59,7 +59,7 @@ class admission : public base_actor {
     if (queue_.empty()) return;
     const auto now_us = shared_.time.steady_us();
     if (now_us >= sweeps_at_us_) refuse_late(now_us);
-    auto count = std::max(count_min, running_max_ - (shared_.requests.in_flight - shared_.requests.queued));
+    auto count = std::max(count_min, shared_.requests.running_max() - shared_.requests.running());
     while (!queue_.empty() && (count > 0 || latest_start_us(queue_.front()) < now_us))
       if (start_or_refuse(queue_.pop(), now_us)) --count;
     if (started_in_sample_ > 0 && now_us - sample_began_us_ >= rate_sample_us) {
@@ -98,7 +98,6 @@ class admission : public base_actor {
   static rejection too_many_waiting() { return rejection::overloaded("Too many requests wait for this node."); }
 
   const admission_dependencies shared_;
-  const std::int64_t running_max_ = shared_.settings.queue_above;
   // The node counts as one slot. Its service time is the time between two starts.
   admission_control control_{shared_.settings.ask_time_limit.count() * 1000};
   std::int64_t sample_began_us_ = 0, started_in_sample_ = 0, sweeps_at_us_ = 0;

@@ -1,25 +1,20 @@
 // The node's queue of new requests. Finishing a request that has begun comes before starting another one (docs/adr/0115).
 //
-// Up to queue_above requests run at once. More would only compete for the processor and its cache, so further ones wait here, in a
-// fair_queue. If the running requests wait for something else, such as a slow partner, the node is idle, and more are started.
+// Up to queue_above requests run at once, and fewer if their locks thrash (request_counts). More would only compete for the processor, its
+// cache and the locks, so further ones wait here, in a fair_queue. If the running requests wait for something else, such as a slow partner,
+// the node is idle, and more are started.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <utility>
 
 #include "actors/runtime/base_actor.hpp"
 #include "actors/runtime/message_dispatcher.hpp"
+#include "actors/runtime/request_counts.hpp"
 #include "actors/runtime/shard_dependencies.hpp"
 #include "actors/runtime/span_recorder.hpp"
 
 namespace crema::actors {
-
-/// The requests through the system facade that have no response yet. Thread-safe.
-struct request_counts {
-  std::atomic<std::int64_t> in_flight{0};
-  std::atomic<std::int64_t> queued{0};  ///< of these, the ones that have not begun
-};
 
 /// To the admission actor. It counts as queued for its lifetime. If it is destroyed with its request, the request starts.
 class queued_request {

@@ -63,7 +63,6 @@ class reference_copier : public base_actor {
     bool was_heard = false;  // since the last question. Otherwise it gets no rows: it may be down for long
     bool got_rows = false;   // with the last question
     bool is_unreadable = false;
-    std::set<stored_id> populated = {};
   };
   struct waiter {
     reference_data::sync_request request;
@@ -125,7 +124,6 @@ class reference_copier : public base_actor {
       answer(*from, *m);
     } else if (m->session == session_ && m->round > from->answered) {
       from->answered = m->round;
-      from->populated = std::move(m->populated);
     }
     proceed();
   }
@@ -145,11 +143,7 @@ class reference_copier : public base_actor {
 
   // The barrier also confirms the leadership, so a former leader does not answer for its shard.
   void answer(const peer& to, const reference_message& question) {
-    reference_message m{true, question.session, question.round};
-    const auto now = shared_.store.read();
-    for (const auto& c : shared_.system.contexts)
-      if (reference_data::has_rows(*now, c)) m.populated.insert(c.id);
-    shared_.journal.after_durable(this, durable_answer{batch_for(to, std::move(m))});
+    shared_.journal.after_durable(this, durable_answer{batch_for(to, {true, question.session, question.round})});
   }
 
   message_batch batch_for(const peer& to, reference_message m) const {
@@ -185,12 +179,8 @@ class reference_copier : public base_actor {
     if (found.goal == goal::catch_up) {
       if (!shared_.references.has_caught_up()) return false;
     } else {
-      for (const auto& p : peers_) {
-        if (p.answered < w.round || p.has[own_] < w.own)
-          found.missing.push_back(p.shard);
-        else
-          found.populated.insert(p.populated.begin(), p.populated.end());
-      }
+      for (const auto& p : peers_)
+        if (p.answered < w.round || p.has[own_] < w.own) found.missing.push_back(p.shard);
       if (!found.missing.empty() && shared_.time.steady_ms() < w.request.deadline_ms) return false;
     }
     w.request.done(found);

@@ -15,8 +15,6 @@ std::string reference_message::encode() const {
     out.byte(rows.contains(owner));
     if (rows.contains(owner)) out.bytes(rows.at(owner));
   }
-  out.varint(populated.size());
-  for (const auto id : populated) out.varint(to_number(id));
   return out.str();
 }
 
@@ -27,7 +25,6 @@ reference_message reference_message::decode(std::string_view bytes, shard_id sha
     m.versions.push_back({in.varint(), in.fixed64()});
     if (in.byte() != 0) m.rows.emplace(owner, in.bytes());
   }
-  for (auto left = in.varint(); left > 0; --left) m.populated.insert(static_cast<stored_id>(in.varint()));
   return m;
 }
 

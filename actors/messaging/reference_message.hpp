@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -19,7 +18,6 @@ struct reference_message {
   std::uint64_t session = 0, round = 0;                              ///< of the copier that asks
   std::vector<storage::reference_part::version_type> versions = {};  ///< by owner: what is durable in the sender's shard
   std::map<shard_id, std::string> rows = {};                         ///< by owner: of those versions, if the receiver lacks them
-  std::set<stored_id> populated = {};                                ///< in an answer: contexts with an aggregate in the sender's shard
 
   std::string encode() const;
   /// Throws decode_error.

@@ -15,7 +15,6 @@
 #include <variant>
 #include <vector>
 
-#include "actors/runtime/sync_result.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/completion.hpp"
 #include "core/ports/command_port.hpp"
@@ -25,6 +24,7 @@ namespace crema::actors {
 
 class message_dispatcher;
 struct chain;
+struct decision_path;
 
 /// When a command first began its chain, or first waited. It stays when the chain runs again. In a conflict, the older one goes first.
 struct chain_age {
@@ -58,6 +58,7 @@ struct delivery {
     /// deliveries, or for the receiver's own partners.
     std::shared_ptr<std::atomic<std::int64_t>> own_time_since_us = {};
     std::shared_ptr<std::atomic<bool>> has_arrived = {};  ///< shared with the duplicate that a fault has made
+    std::shared_ptr<const decision_path> asker = {};
     bool has_asked = false;  ///< its receiver has asked others for it, so it must not be handled again in this attempt
   };
   /// Durable: consumed by the receiver's record.
@@ -135,13 +136,13 @@ struct delivery {
   std::uint64_t depends_on = 0;             ///< the response waits until this record is durable
   std::vector<storage::record_ref> causes;  ///< what its partners have told it, for its record
   chain_age age;
-  std::shared_ptr<const sync_result> synced;  ///< what the other shards have said for its rule
-  bool has_looked_up = false;                 ///< its rule has used more than its state and command, so a second decision could differ
-  std::array<std::uint8_t, 8> span_id{};      ///< of its handling
-  std::int64_t began_us = 0;                  ///< likewise; steady clock
-  bool may_be_duplicate = false;              ///< a fault may have duplicated it, so the receiver deduplicates
-  std::shared_ptr<const caller> client;       ///< of a request and its first asks, if known
-  bool marked = false;                        ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
+  bool locks_lookups = false;             ///< its rule, and those of its participants, lock the reference data that they look up
+  bool has_looked_up = false;             ///< its rule has used more than its state and command, so a second decision could differ
+  std::array<std::uint8_t, 8> span_id{};  ///< of its handling
+  std::int64_t began_us = 0;              ///< likewise; steady clock
+  bool may_be_duplicate = false;          ///< a fault may have duplicated it, so the receiver deduplicates
+  std::shared_ptr<const caller> client;   ///< of a request and its first asks, if known
+  bool marked = false;                    ///< it has a mark (span_recorder), so the spans that tie the mark to its step are kept too
 };
 using delivery_ptr = std::shared_ptr<delivery>;
 /// See delivery::identity().

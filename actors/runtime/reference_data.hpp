@@ -19,9 +19,37 @@
 #include "actors/runtime/sync_result.hpp"
 #include "actors/settings.hpp"
 #include "core/base/process/mutex.hpp"
+#include "core/messages/transaction_commands.hpp"
 #include "storage/tables/reference_part.hpp"
 
 namespace crema::actors {
+
+struct decoded_rows {
+  storage::reference_tables tables;
+  std::set<const record_type*> outdated;  ///< states of which some row is from another version of its context
+};
+
+/// What the lookups of one decision have found. It lasts for all rounds of the decision, so each lookup gives the same answer in all.
+struct lookup_results {
+  /// The parts of a collection that the decision has locked.
+  struct collection {
+    std::uint16_t context = 0;
+    std::uint64_t locked_shards = 0;  ///< a bit for each
+    bool has_rows = false;
+    std::string rows = {};
+    std::optional<decoded_rows> decoded = {};  ///< once all shards are locked
+
+    void add(const collection_contents& of_shard) {
+      has_rows = has_rows || of_shard.has_rows;
+      rows += of_shard.rows;
+    }
+  };
+
+  std::shared_ptr<const decoded_rows> snapshot;  ///< set: the decision has read reference data without a lock
+  std::vector<collection> collections;
+
+  collection& of(std::uint16_t context);
+};
 
 class reference_data {
  public:
@@ -34,10 +62,6 @@ class reference_data {
     std::function<void(const sync_result&)> done;
   };
   struct wake_copier {};
-  struct decoded_rows {
-    storage::reference_tables tables;
-    std::set<const record_type*> outdated;  ///< states of which some row is from another version of its context
-  };
 
   /// `own`: this shard's state.
   reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time, const storage::store& own,
@@ -56,30 +80,44 @@ class reference_data {
   void set_caught_up() noexcept { has_caught_up_ = true; }
   /// Whether aggregates of reference data can live in the shard.
   bool is_owner(shard_id shard) const noexcept;
-  static bool has_rows(const storage::snapshot& now, const context_declaration& c);
 
-  /// The lookups of one decision. Propagates the store's exceptions.
+  /// Whether a command to this context can lead to a change of reference data, by asks, policies and sweeps.
+  bool may_be_changed_from(std::uint16_t context) const { return has_path_to_change_[context]; }
+  /// This shard's durable part of a collection. Propagates the store's exceptions.
+  collection_contents contents_of(const context_declaration& context) const;
+
+  /// The lookups of one run of a rule. Propagates the store's exceptions.
   class reading final : public lookups {
    public:
-    /// `synced`: set when the decision is made again.
-    reading(reference_data& all, const sync_result* synced) : all_(all), synced_(synced) {}
+    /// A collection to lock in one shard. Without a shard, this shard's copies must catch up.
+    struct need {
+      std::uint16_t context = 0;
+      std::optional<shard_id> lock_in = {};
+    };
+
+    /// `locks_rows`: reference data are read from locked collections, and not from a snapshot.
+    reading(reference_data& all, lookup_results& results, bool locks_rows) : all_(all), results_(results), locks_rows_(locks_rows) {}
     std::span<const reference_row> rows_of(const record_type& state) override;
     bool has_any(const record_type& state) override;
     std::string random_token() override;
 
     bool was_used() const noexcept { return was_used_; }
-    /// If set, the decision must be discarded, and repeated after sync().
-    std::optional<sync_goal> needs() const noexcept { return needs_; }
-    /// If set, the decision must be discarded, because it depends on an unavailable shard.
+    /// If set, the decision must be discarded, and made again once that is done.
+    const std::optional<need>& needs() const noexcept { return needs_; }
+    /// If set, the decision must be discarded, because it depends on states that are being rebuilt.
     const std::optional<rejection>& failure() const noexcept { return failure_; }
 
    private:
+    bool locks_all_shards(const context_declaration& context);
+    const decoded_rows& snapshot();
+
     reference_data& all_;
-    const sync_result* const synced_;
-    std::shared_ptr<const decoded_rows> read_;
-    std::optional<sync_goal> needs_;
-    std::optional<rejection> failure_;
+    lookup_results& results_;
+    const bool locks_rows_;
     bool was_used_ = false;
+    std::shared_ptr<const decoded_rows> provisional_;  // for a decision that will be discarded
+    std::optional<need> needs_;
+    std::optional<rejection> failure_;
   };
 
  private:
@@ -90,6 +128,7 @@ class reference_data {
   const clock& time_;
   const storage::store& own_;
   handle_slot& copier_;
+  std::vector<bool> has_path_to_change_;  // by context
   std::atomic<bool> has_caught_up_;
   std::atomic<std::uint64_t> generation_{1};
   mutex mutex_;

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <vector>
 
 #include <crema/declaration.hpp>
@@ -17,7 +16,6 @@ enum class sync_goal : std::uint8_t {
 struct sync_result {
   sync_goal goal = sync_goal::catch_up;
   std::vector<shard_id> missing = {};  ///< have not answered in time
-  std::set<stored_id> populated = {};  ///< contexts with an aggregate in a shard that has answered
 };
 
 }  // namespace crema::actors

@@ -14,12 +14,12 @@
 #include "actors/background/timers.hpp"
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/arrivals.hpp"
-#include "actors/messaging/ask_client.hpp"
-#include "actors/messaging/ask_server.hpp"
 #include "actors/messaging/journal_server.hpp"
 #include "actors/messaging/reference_copier.hpp"
 #include "actors/messaging/shard_recovery.hpp"
 #include "actors/supervision/supervisor.hpp"
+#include "actors/transactions/remote/ask_client.hpp"
+#include "actors/transactions/remote/ask_server.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/layout/layout.hpp"
 
@@ -103,7 +103,8 @@ class root_supervisor : public supervisor {
       return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.directory, s.send_to_shard, s.open_circuits,
                                       s.is_shard_down, s.is_shard_restarting});
     if (which == "askServer")
-      return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.spans, s.directory, s.send_to_shard});
+      return spawn_ask_server(*this,
+                              {s, s.contexts, s.dispatcher, s.transactions, s.spans, s.directory, s.send_to_shard, s.is_shard_restarting});
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, s.send_to_shard});
     if (which == "recovery") {
       const auto tell = [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), may_serve_now{}); };

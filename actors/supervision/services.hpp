@@ -79,7 +79,7 @@ struct services : shard_dependencies {
   std::atomic<bool> closing{false};
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};
-  alignas(64) request_counts requests;
+  alignas(64) request_counts requests{settings.queue_above};
 
   // Declared last: deliveries destroyed with these members still update the counters above.
   alignas(64) message_dispatcher dispatcher{{*this, faults, spans, locations, contexts, failed, closing, directory}};
@@ -89,7 +89,7 @@ struct services : shard_dependencies {
       faults,
       random,
       transactions};
-  transaction_manager transactions{for_entities, metrics};
+  transaction_manager transactions{for_entities, requests, metrics};
 };
 
 }  // namespace crema::actors

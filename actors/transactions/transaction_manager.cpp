@@ -6,7 +6,6 @@
 #include <tuple>
 #include <utility>
 
-#include "actors/transactions/state_loader.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -16,8 +15,6 @@ namespace crema::actors {
 namespace {
 
 constexpr milliseconds verdict_wait_max{1000};
-
-constexpr std::uint64_t bit_of(shard_id shard) noexcept { return std::uint64_t{1} << shard; }
 
 std::vector<shard_id> shards_in(std::uint64_t bits) {
   std::vector<shard_id> all;
@@ -39,9 +36,9 @@ std::vector<storage::stored_message> last_messages(const storage::journal_record
   return {r.messages.end() - static_cast<std::ptrdiff_t>(count), r.messages.end()};
 }
 
-void reset_pending(aggregate_lock& lock) {
-  lock.pending = {};
-  ++lock.resets;
+void add_remote_read(std::vector<remote_read>& all, const remote_read& read) {
+  const auto is_same = [&](const remote_read& known) { return known.shard == read.shard && known.participation == read.participation; };
+  if (std::ranges::none_of(all, is_same)) all.push_back(read);
 }
 
 storage::outbox_ref stored_ref(const intent& i) noexcept {
@@ -57,12 +54,15 @@ durable_callback commit_span(const step_dependencies& shared, storage::record_pt
 
 }  // namespace
 
-transaction_manager::transaction_manager(const step_dependencies& shared, telemetry::metrics& metrics)
+transaction_manager::transaction_manager(const step_dependencies& shared, request_counts& requests, telemetry::metrics& metrics)
     : shared_(shared),
+      requests_(requests),
       epoch_(shared.journal.durable()),
       repeats_(metrics.make_counter("crema_chain_repeats_total", "Attempts of chains that were aborted and run again")),
+      deadlocks_(metrics.make_counter("crema_deadlocks_total", "Transactions that were aborted to resolve a deadlock")),
       dropped_(metrics.make_counter("crema_steps_dropped_total", "Pending steps of chains that did not commit")),
-      broken_promises_(metrics.make_counter("crema_overlap_violations_total", "Overlapping steps that their rule refused at the commit")) {
+      broken_promises_(metrics.make_counter("crema_overlap_violations_total", "Overlapping steps that their rule refused at the commit")),
+      collections_(shared.system.contexts.size()) {
   for (const auto& c : shared.system.contexts)
     waits_.push_back(c.state == nullptr ? telemetry::counter()
                                         : metrics.make_counter("crema_conflicts_total", "Commands that had to wait for another chain",
@@ -84,7 +84,7 @@ void transaction_manager::recover() {
   }
 }
 
-// The age of its chain is not stored. As the youngest, it is the one to give way.
+// The age of its chain is not stored, and neither are its shared locks. It counts as the youngest, and can ask no more here.
 void transaction_manager::recover_intent(std::shared_ptr<storage::journal_record> r) {
   auto& stored = *r->intent;
   unique_lock held(mutex_);
@@ -109,138 +109,26 @@ void transaction_manager::recover_intent(std::shared_ptr<storage::journal_record
 
 void transaction_manager::clear() {
   const lock_guard held(mutex_);
-  for (const auto& [id, c] : std::exchange(shared_chains_, {})) end(*c, chain::phase::aborted);
+  for (const auto& [id, c] : std::exchange(shared_chains_, {})) release(*c, chain::phase::aborted);
   verdicts_.clear();
-}
-
-// Locks
-
-std::size_t transaction_manager::address_hash::operator()(const storage::address& a) const noexcept {
-  return process::mix(a.key.empty() ? a.id : storage::checksum(a.key, 0), a.context);
-}
-
-bool transaction_manager::same_aggregate::operator()(const storage::address& a, const storage::address& b) const noexcept {
-  return a.context == b.context && a.key == b.key && (!a.key.empty() || a.id == b.id);
-}
-
-lock_ptr transaction_manager::find_lock(const storage::address& a) {
-  const lock_guard table(table_mutex_);
-  const auto at = locks_.find(a);
-  return at == locks_.end() ? nullptr : at->second.lock();
-}
-
-bool transaction_manager::has_lock_among(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where) {
-  if (const auto at = aggregates.lower_bound({where.context, 0}); at == aggregates.end() || at->first != where.context) return false;
-  const lock_guard table(table_mutex_);
-  return std::ranges::any_of(locks_, [&](const auto& lock) {
-    return aggregates.contains({lock.first.context, lock.first.id}) && shared_.locations.lane_of(lock.first) == where;
-  });
-}
-
-lock_ptr transaction_manager::new_lock(const storage::address& a) {
-  lock_ptr lock(new aggregate_lock{a}, [this](const aggregate_lock* ended) {
-    const std::unique_ptr<const aggregate_lock> owned(ended);
-    const lock_guard table(table_mutex_);
-    if (const auto at = locks_.find(ended->subject); at != locks_.end() && at->second.expired()) locks_.erase(at);
-  });
-  locks_.erase(a);  // one that is ending may have had another number
-  locks_.emplace(a, lock);
-  shared_.contexts[a.context].recorded.add(a.id);  // its next activation looks for the lock
-  return lock;
-}
-
-// A successor starts only after the epoch has changed, so it finds every lock that was made here.
-lock_ptr transaction_manager::make_lock(const storage::address& a, const aggregate_state& committed, const fence& of_entity) {
-  const lock_guard table(table_mutex_);
-  if (!shared_.journal.accepts(of_entity)) return nullptr;
-  auto lock = new_lock(a);
-  lock->committed = lock->pending = committed;
-  return lock;
-}
-
-// Only a lock that was recovered lacks its state.
-void transaction_manager::load(aggregate_lock& lock, unique_lock& held) {
-  if (lock.committed.fields) return;
-  held.unlock(mutex_);
-  state_loader loader(shared_, shared_.system.contexts[lock.subject.context], lock.subject.id);
-  std::optional<aggregate_state> state;
-  while (!state) state = loader.advance();
-  held.lock(mutex_);
-  if (!lock.committed.fields) lock.committed = std::move(*state);
-}
-
-lock_view transaction_manager::look(aggregate_lock& lock, const chain* own, aggregate_state& committed) {
-  unique_lock held(mutex_);
-  load(lock, held);
-  committed = lock.committed;
-  auto others = lock.intents.size(), exclusive = lock.exclusive;
-  if (own != nullptr && others > 0)
-    for (const auto& i : own->intents) {
-      if (i.lock.get() != &lock) continue;
-      --others;
-      exclusive -= i.command ? 0U : 1U;
-    }
-  return {others != lock.intents.size(), others != 0, exclusive != 0, lock.added};
-}
-
-aggregate_state transaction_manager::pending_state(aggregate_lock& lock) {
-  unique_lock held(mutex_);
-  if (lock.intents.empty()) lock.pending = lock.committed;
-  if (lock.pending.fields) return lock.pending;
-  struct copied_intent {
-    storage::journal_record record;
-    value command;
-  };
-  std::vector<copied_intent> all;
-  for (const auto* const i : lock.intents) all.push_back({*i->step.request.record, i->command});
-  auto state = lock.committed;
-  const auto seen = std::pair(lock.added, lock.resets);
-  held.unlock();
-  for (const auto& [record, command] : all) state = repeat(record, 0, command, state).step.after;
-  held.lock();
-  if (seen == std::pair(lock.added, lock.resets)) lock.pending = state;
-  return state;
-}
-
-// Waiters are served oldest first, so only the oldest can be older than a holder that is not already marked.
-void transaction_manager::await_release(aggregate_lock& lock, std::uint64_t released, caf::actor entity, aggregate_lock::queue waiting) {
-  const lock_guard held(mutex_);
-  lock.waiting = std::move(waiting);
-  lock.waiter = std::move(entity);
-  if (const auto oldest = lock.waiting.oldest) {
-    std::vector<chain_ptr> holders{lock.waiting.deciding};
-    for (const auto* const i : lock.intents)
-      if (i->owner->age > oldest->age) holders.push_back(i->owner->shared_from_this());
-    for (const auto& holder : holders)
-      if (holder && holder->age > oldest->age) add_conflicts(holder, chain::blocks_older);
-  }
-  if (lock.waiter && lock.released != released) send_to(std::exchange(lock.waiter, nullptr), locks_changed{});
-}
-
-void transaction_manager::note_wait(std::uint16_t context, const chain_ptr& waiter, const caf::actor& entity) {
-  waits_[context].add();
-  if (!waiter) return;
-  const lock_guard held(mutex_);
-  if (waiter->is_open()) waiter->watchers.push_back(entity);
-  add_conflicts(waiter, chain::waits);
-}
-
-// Wound-wait, where a wound takes effect only if its victim waits, too.
-void transaction_manager::add_conflicts(const chain_ptr& c, std::uint8_t conflicts) {
-  const auto before = c->conflicts.fetch_or(conflicts);
-  if (!c->is_open() || (before | conflicts) == before) return;
-  if (!has_root_here(*c)) return send_to(shared_.directory.ask_server.get(), chain_has_conflict{c});
-  if ((before | conflicts) != (chain::waits | chain::blocks_older)) return;
-  c->must_repeat = true;
-  abort_locked(*c);
 }
 
 // Chains
 
 chain_age transaction_manager::next_age() noexcept { return {shared_.time.wall().ms, ++last_number_, shared_.settings.place.shard}; }
 
-chain_ptr transaction_manager::new_chain(const storage::chain_id& id, chain_age age, const storage::address& root) const {
-  return std::make_shared<chain>(id, age, storage::address{root.context, root.id, {}}, shared_.time.steady_ms());
+chain_ptr transaction_manager::new_chain(const storage::chain_id& id, chain_age age, const storage::address& root,
+                                         std::int64_t participation) const {
+  return std::make_shared<chain>(id, age, storage::address{root.context, root.id, {}}, shared_.time.steady_ms(), participation);
+}
+
+chain* transaction_manager::find_shared(const storage::chain_id& id) const {
+  const auto at = shared_chains_.find(id);
+  return at == shared_chains_.end() ? nullptr : at->second.get();
+}
+
+void transaction_manager::notify(std::uint64_t shards, ask_message::item item) const {
+  if (shards != 0) send_to(shared_.directory.ask_client.get(), chain_notice{shards, std::move(item)});
 }
 
 chain_ptr transaction_manager::begin(const storage::address& root, chain_age age, caf::actor entity) {
@@ -254,10 +142,14 @@ bool transaction_manager::add(chain& to, intent&& step, const lock_view& seen) {
   auto& lock = *step.lock;
   if (!to.is_open() || lock.added != seen.added || !step.step.before.is_same(lock.intents.empty() ? lock.committed : lock.pending))
     return false;
+  const auto& context = shared_.system.contexts[lock.subject.context];
+  step.changes_collection = changes_collection(context, lock.committed, step.step.before, step.step.after);
+  if (step.changes_collection && is_locked_by_other(context.index, &to)) return false;
+  if (step.changes_collection && context.is_reference_data) to.reference_use |= remote_work::changes_reference_data;
   const auto is_compatible = [&](const intent* other) { return other->owner == &to || (other->command && step.command); };
   assert_that((step.command && lock.exclusive == 0) || std::ranges::all_of(lock.intents, is_compatible),
               "the intents of different chains share a lock only if all may overlap");
-  lock.pending = step.step.after;
+  lock.pending = step.pending = step.step.after;
   attach(to, std::move(step));
   return true;
 }
@@ -268,6 +160,7 @@ void transaction_manager::attach(chain& to, intent&& step) {
   i.lock->intents.push_back(&i);
   i.lock->exclusive += i.command ? 0U : 1U;
   ++i.lock->added;
+  collections_[i.lock->subject.context].changing_intents += i.changes_collection ? 1U : 0U;
   to.has_steps = true;
 }
 
@@ -284,7 +177,8 @@ transaction_manager::repeated_step transaction_manager::repeat(const storage::jo
   };
   if (!command) return {prepare(r.events, last_messages(r, effects))};
   try {
-    reference_data::reading references(*shared_.references, nullptr);
+    lookup_results unused;
+    reference_data::reading references(*shared_.references, unused, false);
     const auto o = builder.decide(before, command, {r.at, {}, r.subject.id, false, nullptr, {}, &references, r.principal}, r.trace);
     if (o && o->asks.empty() && o->events.empty() == r.events.empty() && !references.needs() && !references.failure())
       return {prepare(o->events, builder.effects_of(r, *o))};
@@ -352,6 +246,8 @@ transaction_manager::commit_result transaction_manager::append(std::span<const p
   for (const auto& [lock, step] : steps) {
     const auto& r = *step->request.record;
     if (r.writes_row()) step->after.last_sequence = r.sequence;
+    if (changes_collection(shared_.system.contexts[r.subject.context], step->before, step->before, step->after))
+      collections_[r.subject.context].last_change.store(r.sequence, std::memory_order_relaxed);
     if (lock && r.writes_row()) lock->committed = step->after;
     shared_.dispatcher.dispatch_all(r);
   }
@@ -362,11 +258,17 @@ transaction_manager::commit_result transaction_manager::commit(const chain_ptr& 
                                                                prepared_step& own) {
   auto& r = *own.request.record;
   const placed_step first{lock, &own};
-  if (!of && !lock) return append({&first, 1}, r.at);
   unique_lock held(mutex_);
-  if (of && !bring_up_to_date(*of, held, false)) return {true};
+  if (of && !bring_up_to_date(*of, held, false)) {
+    if (of->is_open()) of->must_repeat = true;
+    abort_locked(*of);
+    return {true};
+  }
+  if (is_locked_by_other(r.subject.context, of.get()) &&
+      changes_collection(shared_.system.contexts[r.subject.context], own.before, own.before, own.after))
+    return {true};
   if (lock && (lock->added != seen.added || !own.before.is_same(lock->committed))) return {true};
-  if (lock) reset_pending(*lock);
+  if (lock) lock->reset_pending();
   if (!of) return append({&first, 1}, r.at);
 
   std::vector<placed_step> steps;
@@ -390,7 +292,7 @@ transaction_manager::commit_result transaction_manager::commit(const chain_ptr& 
   }
   auto done = append(steps, r.at);
   if (!done.root) return done;
-  end(*of, chain::phase::committed);
+  release(*of, chain::phase::committed);
   of->verdict = r.open_ref();
   if (to_tell != 0)
     verdicts_[r.sequence] = of;
@@ -398,24 +300,6 @@ transaction_manager::commit_result transaction_manager::commit(const chain_ptr& 
     shared_chains_.erase(of->id);
   of->shards = to_tell;
   return done;
-}
-
-// Steps that overlap commute, so the pending state stays right when one of them commits.
-void transaction_manager::end(chain& c, chain::phase as) {
-  c.state = as;
-  for (auto& i : c.intents) {
-    auto& lock = *i.lock;
-    const auto at = std::ranges::find(lock.intents, &i);
-    assert_that(at != lock.intents.end(), "an intent holds its lock until its chain ends");
-    lock.intents.erase(at);
-    lock.exclusive -= i.command ? 0U : 1U;
-    if (as == chain::phase::aborted) reset_pending(lock);
-    ++lock.released;
-    if (lock.waiter) send_to(std::exchange(lock.waiter, nullptr), locks_changed{});
-  }
-  c.intents.clear();
-  c.watchers.clear();
-  c.root_entity = nullptr;
 }
 
 void transaction_manager::abort(chain& c) {
@@ -439,11 +323,9 @@ void transaction_manager::abort_locked(chain& c) {
     request.derived.pinned = i.lock;
     shared_.journal.append(std::move(request));
   }
-  if (c.must_repeat) c.watchers.push_back(c.root_entity);
-  const auto watchers = std::move(c.watchers);
-  end(c, chain::phase::aborted);
-  for (const auto& entity : watchers) send_to(entity, locks_changed{});
-  if (has_root_here(c) && c.shards != 0) send_to(shared_.directory.ask_client.get(), chain_aborted{c.id, c.shards});
+  if (c.must_repeat || c.failure) c.watchers.push_back(c.root_entity);
+  release(c, chain::phase::aborted);
+  if (has_root_here(c)) notify(c.shards, {ask_message::kind::abort, c.id});
   shared_chains_.erase(c.id);
 }
 
@@ -457,21 +339,33 @@ bool transaction_manager::leave_for(const chain_ptr& c, shard_id to) {
   return true;
 }
 
-void transaction_manager::add_stored_intents(chain& c, std::span<const storage::record_ref> stored) {
+void transaction_manager::add_remote_work(chain& c, const remote_work& work) {
   const lock_guard held(mutex_);
-  if (stored.empty() || !c.is_open()) return;
-  c.stored_intents.insert(stored.begin(), stored.end());
-  for (const auto& one : stored) c.shards |= bit_of(one.shard);
-  c.has_steps = true;
+  if (!c.is_open()) return;
+  c.stored_intents.insert(work.intents.begin(), work.intents.end());
+  for (const auto& stored : work.intents) c.shards |= bit_of(stored.shard);
+  if (!work.intents.empty()) c.has_steps = true;
+  for (const auto& read : work.reads) {
+    c.shards |= bit_of(read.shard);
+    add_remote_read(c.remote_reads, read);
+    c.has_remote_reads = true;
+  }
+  c.reference_use |= work.reference_use;
 }
 
-bool transaction_manager::may_commit(const storage::chain_id& id, shard_id from, std::uint8_t conflicts) {
+std::vector<remote_read> transaction_manager::remote_reads_of(const chain& c) {
   const lock_guard held(mutex_);
-  const auto at = shared_chains_.find(id);
-  if (at == shared_chains_.end()) return false;
-  const auto c = at->second;
-  if (c->is_open()) c->shards |= bit_of(from);
-  add_conflicts(c, conflicts);
+  return c.remote_reads;
+}
+
+bool transaction_manager::may_commit(const storage::chain_id& id, shard_id from, bool has_waited, const decision_waits& own_waits) {
+  const lock_guard held(mutex_);
+  auto* const c = find_shared(id);
+  if (c == nullptr) return false;
+  if (!c->is_open()) return true;
+  c->shards |= bit_of(from);
+  if (has_waited) c->has_waited = true;
+  add_own_waits(*c, own_waits);
   return true;
 }
 
@@ -533,11 +427,11 @@ void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseco
 
 // As a partner of other shards
 
-chain_ptr transaction_manager::join(const storage::chain_id& id, chain_age age, const storage::address& root) {
+chain_ptr transaction_manager::join(const storage::chain_id& id, chain_age age, const storage::address& root, std::int64_t participation) {
   const lock_guard held(mutex_);
   auto at = shared_chains_.find(id);
   if (at == shared_chains_.end() && id.shard != shared_.settings.place.shard)
-    at = shared_chains_.emplace(id, new_chain(id, age, root)).first;
+    at = shared_chains_.emplace(id, new_chain(id, age, root, participation)).first;
   if (at == shared_chains_.end() || at->second->age != age) return nullptr;  // a recovered chain has lost its age
   ++at->second->open_asks;
   return at->second;
@@ -561,9 +455,37 @@ std::optional<transaction_manager::stored_steps> transaction_manager::leave(chai
       return std::nullopt;
     c.stored_intents.insert({shared_.settings.place.shard, result.last_appended = i.stored = r->sequence});
   }
-  result.all = c.stored_intents;
-  if (c.intents.empty() && c.open_asks == 0) abort_locked(c);  // nothing is left to end here
+  result.work = {c.stored_intents, c.remote_reads, c.reference_use};
+  if (!c.reads.empty() || !c.locked_collections.empty()) {
+    const auto context = c.reads.empty() ? c.locked_collections.front() : c.reads.front()->lock->subject.context;
+    add_remote_read(result.work.reads, {shared_.settings.place.shard, c.participation, context});
+  } else if (c.intents.empty() && c.open_asks == 0) {
+    abort_locked(c);  // nothing is left to end here
+  }
   return result;
+}
+
+// The root has all its locks, so the shared ones are no longer needed. Beside intents, they wait for the verdict, which comes soon.
+bool transaction_manager::validate(const storage::chain_id& id, std::int64_t participation) {
+  const lock_guard held(mutex_);
+  auto* const c = find_shared(id);
+  if (c == nullptr || has_root_here(*c) || c->participation != participation) return false;
+  if (c->intents.empty() && c->open_asks == 0) abort_locked(*c);
+  return true;
+}
+
+// Dropping shared locks is safe at any time, because their validation then fails.
+void transaction_manager::note_inquiry(chain& c, bool coordinator_restarts) {
+  const lock_guard held(mutex_);
+  ++c.unanswered_inquiries;
+  c.coordinator_restarts = coordinator_restarts;
+  if (c.is_in_doubt() && c.intents.empty() && c.open_asks == 0) return abort_locked(c);
+  if (!c.watchers.empty()) search_from(c, true);  // an earlier probe may be lost
+}
+
+void transaction_manager::note_undecided(const storage::chain_id& id) {
+  const lock_guard held(mutex_);
+  if (auto* const c = find_shared(id)) c->unanswered_inquiries = 0;
 }
 
 bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root) {
@@ -591,7 +513,7 @@ bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
     steps.push_back({i.lock, &i.step});
   }
   if (!steps.empty() && !append(steps, shared_.records.now()).root) return false;
-  end(c, chain::phase::committed);
+  release(c, chain::phase::committed);
   shared_chains_.erase(c.id);
   return true;
 }
@@ -610,27 +532,6 @@ std::vector<chain_ptr> transaction_manager::joined_chains() {
   std::vector<chain_ptr> all;
   for (const auto& [id, c] : shared_chains_)
     if (!has_root_here(*c)) all.push_back(c);
-  return all;
-}
-
-// Reports
-
-std::vector<transaction_manager::hold> transaction_manager::holds() {
-  std::vector<lock_ptr> locks;
-  {
-    const lock_guard table(table_mutex_);
-    for (const auto& [subject, lock] : locks_) locks.push_back(lock.lock());
-  }
-  std::erase(locks, nullptr);
-  const auto now = shared_.time.wall();
-  const lock_guard held(mutex_);
-  std::vector<hold> all;
-  for (const auto& lock : locks) {
-    const auto& [waiting, oldest, deciding] = lock->waiting;
-    if (deciding) all.push_back({lock->subject, deciding, {now.ms - (shared_.time.steady_ms() - deciding->since_ms)}, waiting, oldest});
-    for (const auto* const i : lock->intents)
-      all.push_back({lock->subject, i->owner->shared_from_this(), i->step.request.record->at, waiting, oldest});
-  }
   return all;
 }
 

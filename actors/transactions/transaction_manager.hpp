@@ -12,8 +12,9 @@
 //   of its leader, so no later chain is taken for it. Only a leader that has committed since that epoch answers (ask_client.cpp).
 // - A partner never drops a stored intent by itself, and recovers its locks before it takes any command.
 //
-// Why chains are serializable: a lock is held until its chain ends, and the intents of different chains share one only if all may overlap.
-// A step whose state has changed since its decision is decided again before it is recorded.
+// Why chains are serializable: they use two-phase locking. An intent or a read lock lasts until its chain has all the locks that it needs,
+// and different chains share an aggregate only where their order cannot matter (locks/lock_rules.hpp). A step whose state has changed since
+// its decision is decided again before it is recorded. A read lock is never stored, so the root validates those in other shards.
 //
 // One per shard; thread-safe, and outlives all actors. It holds no mutex while it runs an author's code.
 #pragma once
@@ -27,18 +28,20 @@
 #include <span>
 #include <vector>
 
+#include "actors/runtime/request_counts.hpp"
 #include "actors/transactions/chain.hpp"
+#include "actors/transactions/remote/ask_message.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
 
 namespace crema::actors {
 
-/// To an entity: a lock that it waits for was released, or a chain that it takes part in has aborted.
+/// To an entity: a chain has ended that waits there, or makes others wait there.
 struct locks_changed {};
-/// To the ask client: tell these shards that the chain has aborted.
-struct chain_aborted {
-  storage::chain_id id;
+/// To the ask client: send this to the ask servers of these shards, once.
+struct chain_notice {
   std::uint64_t shards = 0;
+  ask_message::item item;
 };
 /// To the ask client: the record of this chain's root is durable.
 struct chain_committed {
@@ -46,14 +49,14 @@ struct chain_committed {
 };
 /// To the ask client, after a delay. An answer that still waits for a verdict leaves when this is destroyed.
 using verdict_deadline = std::shared_ptr<delayed_answer>;
-/// To the ask server: the root of this chain must learn of its conflicts.
-struct chain_has_conflict {
+/// To the ask server: the root of this chain must learn that it waits.
+struct chain_waits {
   chain_ptr which;
 };
 
 class transaction_manager {
  public:
-  transaction_manager(const step_dependencies& shared, telemetry::metrics& metrics);
+  transaction_manager(const step_dependencies& shared, request_counts& requests, telemetry::metrics& metrics);
   /// Once, before any actor runs: takes over the intents and verdicts of earlier runs.
   void recover();
   /// Before any chain has begun here: its id will differ from those of all chains that were lost with the journal's end.
@@ -61,7 +64,7 @@ class transaction_manager {
   /// Once, after all actors have terminated.
   void clear();
 
-  // Locks
+  // Locks (transaction_manager_locking.cpp)
 
   /// Null if the aggregate has none. One with a key is found by that.
   lock_ptr find_lock(const storage::address& a);
@@ -73,10 +76,38 @@ class transaction_manager {
   lock_view look(aggregate_lock& lock, const chain* own, aggregate_state& committed);
   /// The state with all intents applied. Propagates what the author's code throws.
   aggregate_state pending_state(aggregate_lock& lock);
-  /// Publishes who waits, and sends `entity` locks_changed once `lock.released` differs from `released`. Resolves deadlocks.
-  void await_release(aggregate_lock& lock, std::uint64_t released, caf::actor entity, aggregate_lock::queue waiting);
-  /// A delivery of this context has begun to wait. `waiter` is null unless it is an ask.
-  void note_wait(std::uint16_t context, const chain_ptr& waiter, const caf::actor& entity);
+  /// The pending state, and those on the way to it. Propagates what the author's code throws.
+  std::vector<aggregate_state> pending_states(aggregate_lock& lock);
+  /// The chains other than `own` that have intents there.
+  std::vector<chain_ptr> writers_of(const aggregate_lock& lock, const chain* own);
+  /// The read locks of the chains other than `own`.
+  std::vector<read_lock_ptr> readers_of(const aggregate_lock& lock, const chain* own);
+  /// Returns false if its owner has ended.
+  bool add_read(read_lock_ptr read);
+
+  /// Gives the chain the lock on this shard's part of a collection, unless another chain has it. No step may then change the collection
+  /// (changes_collection()). Returns the chains that must end first: that other one, or those whose intents change the collection.
+  std::vector<chain_ptr> lock_collection(const chain_ptr& c, std::uint16_t context);
+  bool is_collection_locked(std::uint16_t context) const noexcept { return collections_[context].is_locked; }
+  /// Null if no chain other than `own` has locked the collection.
+  chain_ptr locker_of(std::uint16_t context, const chain* own);
+  /// The sequence of the last record of this run that has changed the collection; 0: none has.
+  std::uint64_t last_change_of(std::uint16_t context) const noexcept { return collections_[context].last_change; }
+
+  // Waits and deadlocks (likewise)
+
+  /// Adds the waits to the wait-for graph, and aborts the victims of the deadlocks that they complete. `entity` gets locks_changed whenever
+  /// one of their chains ends. `waiting` is for reports.
+  void await(aggregate_lock& lock, const caf::actor& entity, std::span<const changed_wait> waits, aggregate_lock::queue waiting);
+  /// Counts a command of this context that has begun to wait.
+  void note_wait(std::uint16_t context) const { waits_[context].add(); }
+  /// An ask of the chain waits for one of its own decisions. The chain fails if it can never go on.
+  void await_own_decision(const chain_ptr& c, const decision_waits& waits);
+  decision_waits own_waits_of(const chain& c);
+  /// A search for deadlocks has reached this chain in the shard `from`.
+  void continue_search(const storage::chain_id& at, const deadlock_probe& probe, shard_id from);
+  /// For a chain with its root here, which another shard has found in a deadlock.
+  void abort_victim(const storage::chain_id& id);
 
   // Chains
 
@@ -88,7 +119,7 @@ class transaction_manager {
   bool add(chain& to, intent&& step, const lock_view& seen);
 
   struct commit_result {
-    bool is_outdated = false;         ///< nothing was appended, and the root must decide again
+    bool is_outdated = false;         ///< nothing was appended. The root must decide again, unless its chain has ended
     storage::record_ptr root = {};    ///< null if it is outdated, or the journal has refused it
     std::uint64_t last_sequence = 0;  ///< of all records
   };
@@ -104,9 +135,11 @@ class transaction_manager {
 
   /// Call it before an ask leaves. Returns false if the chain has ended.
   bool leave_for(const chain_ptr& c, shard_id to);
-  void add_stored_intents(chain& c, std::span<const storage::record_ref> stored);
+  void add_remote_work(chain& c, const remote_work& work);
+  /// Those that the root must validate before it concludes.
+  std::vector<remote_read> remote_reads_of(const chain& c);
   /// For a chain with its root here, about which the shard `from` inquires. Returns false if its intents must be dropped.
-  bool may_commit(const storage::chain_id& id, shard_id from, std::uint8_t conflicts);
+  bool may_commit(const storage::chain_id& id, shard_id from, bool has_waited, const decision_waits& own_waits);
   struct unconfirmed_verdict {
     storage::chain_id id;
     std::uint64_t sequence = 0;  ///< of the root's record
@@ -123,14 +156,21 @@ class transaction_manager {
   // As a partner of other shards
 
   /// An ask has arrived. Null if its root is in this shard, and has ended. Otherwise, call leave() once it is answered.
-  chain_ptr join(const storage::chain_id& id, chain_age age, const storage::address& root);
+  /// `participation`: never used before, by any leader of this shard.
+  chain_ptr join(const storage::chain_id& id, chain_age age, const storage::address& root, std::int64_t participation);
   struct stored_steps {
-    std::set<storage::record_ref> all;  ///< that this shard knows of
-    std::uint64_t last_appended = 0;    ///< by this call
+    remote_work work;
+    std::uint64_t last_appended = 0;  ///< by this call
   };
   /// If the ask has succeeded, `reservation` is set (storage::intent), and the chain's intents are appended. Returns nullopt if
   /// the chain has ended, or the journal refuses.
   std::optional<stored_steps> leave(chain& c, std::optional<storage::record_ref> reservation);
+  /// Whether the chain still has the shared locks of this participation. If it has nothing else here, it ends here.
+  bool validate(const storage::chain_id& id, std::int64_t participation);
+  /// Call it for each periodic inquiry. It drops a chain that has only read, once that is in doubt, and repeats its search for deadlocks.
+  void note_inquiry(chain& c, bool coordinator_restarts);
+  /// The root has answered an inquiry.
+  void note_undecided(const storage::chain_id& id);
   /// Ends a chain as its root says: `root` is its record if it has committed. Returns false if the journal refuses. Propagates what the
   /// author's code throws, and then changes nothing.
   bool carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root);
@@ -148,7 +188,7 @@ class transaction_manager {
     std::size_t waiting = 0;
     chain_ptr oldest_waiter;
   };
-  /// Each intent, and each aggregate that waits for its partners while others wait for it.
+  /// Each intent and shared lock, and each aggregate that waits for its partners while others wait for it.
   std::vector<hold> holds();
 
  private:
@@ -167,25 +207,43 @@ class transaction_manager {
     bool breaks_promise = false;
   };
 
+  // Apart from the atomic members, mutex_ guards it.
+  struct collection_lock {
+    std::atomic<bool> is_locked{false};
+    std::atomic<std::uint64_t> last_change{0};
+    chain* locker = nullptr;
+    std::size_t changing_intents = 0;
+  };
+
+  static constexpr std::uint64_t bit_of(shard_id shard) noexcept { return std::uint64_t{1} << shard; }
   lock_ptr new_lock(const storage::address& a) REQUIRES(table_mutex_);
-  chain_ptr new_chain(const storage::chain_id& id, chain_age age, const storage::address& root) const;
+  std::vector<lock_ptr> all_locks();
+  bool is_locked_by_other(std::uint16_t context, const chain* own) const REQUIRES(mutex_);
+  void release(chain& c, chain::phase as) REQUIRES(mutex_);
+  void search_from(chain& origin, bool in_other_shards) REQUIRES(mutex_);
+  bool search(chain& from, const deadlock_probe& probe, std::uint64_t searched_shards) REQUIRES(mutex_);
+  void abort_victim(chain& c) REQUIRES(mutex_);
+  void add_own_waits(chain& c, const decision_waits& waits) REQUIRES(mutex_);
+  void notify(std::uint64_t shards, ask_message::item item) const;
+  chain* find_shared(const storage::chain_id& id) const REQUIRES(mutex_);
+  chain_ptr new_chain(const storage::chain_id& id, chain_age age, const storage::address& root, std::int64_t participation = 0) const;
   bool has_root_here(const chain& c) const noexcept { return c.id.shard == shared_.settings.place.shard; }
   void recover_intent(std::shared_ptr<storage::journal_record> r);
   bool carry_out(chain& c, storage::record_ref root);
   void load(aggregate_lock& lock, unique_lock& held) REQUIRES(mutex_);
   repeated_step repeat(const storage::journal_record& r, std::size_t effects, const value& command, const aggregate_state& before) const;
   bool bring_up_to_date(chain& c, unique_lock& held, bool is_committed) REQUIRES(mutex_);
-  commit_result append(std::span<const placed_step> steps, timestamp at);
+  commit_result append(std::span<const placed_step> steps, timestamp at) REQUIRES(mutex_);
   void attach(chain& to, intent&& step) REQUIRES(mutex_);
-  void end(chain& c, chain::phase as) REQUIRES(mutex_);
   void abort_locked(chain& c) REQUIRES(mutex_);
-  void add_conflicts(const chain_ptr& c, std::uint8_t conflicts) REQUIRES(mutex_);
 
   const step_dependencies& shared_;
+  request_counts& requests_;
   std::uint64_t epoch_;
   std::atomic<std::uint64_t> last_number_{0};
   std::vector<telemetry::counter> waits_;  // by context
-  const telemetry::counter repeats_, dropped_, broken_promises_;
+  const telemetry::counter repeats_, deadlocks_, dropped_, broken_promises_;
+  std::vector<collection_lock> collections_;  // by context
 
   mutex table_mutex_;
   boost::unordered_flat_map<storage::address, std::weak_ptr<aggregate_lock>, address_hash, same_aggregate> locks_ GUARDED_BY(table_mutex_);

@@ -10,6 +10,7 @@
 #include <crema/text.hpp>
 #include "core/encoding/codec.hpp"
 #include "core/messages/forgotten.hpp"
+#include "core/messages/transaction_commands.hpp"
 #include "core/values/nested.hpp"
 
 namespace crema {
@@ -265,7 +266,9 @@ std::vector<const record_type*> system_declaration::all_types() const {
 type_catalog system_declaration::catalog(newer_data newer) const {
   type_catalog types;
   types.newer = newer;
-  for (const auto* t : {&type_of<person_forgotten>(), &type_of<announce_erasure>()}) types.by_stored_name.emplace(t->stored_name, t);
+  for (const auto* t : {&type_of<person_forgotten>(), &type_of<announce_erasure>(), &type_of<lock_collection>(),
+                        &type_of<collection_contents>(), &type_of<validate_reads>()})
+    types.by_stored_name.emplace(t->stored_name, t);
   for (const auto* t : all_types()) types.by_stored_name.emplace(t->stored_name, t);
   for (const auto& t : removed_types) types.by_stored_name.emplace(t->stored_name, t.get());
   for (const auto& c : contexts) types.contexts.push_back(c.id);

@@ -204,7 +204,9 @@ TEST_CASE("bulkhead: given queued work whose client has gone, then it is dropped
 TEST_CASE("bulkhead: given a queue of new requests, then the ask of a request that has begun is served first") {
   bulkhead_node n(gated(milliseconds(100), 1, 10));
   const auto running = transfer_of_a_new_account(n, "a"), queued = transfer_of_a_new_account(n, "b");
-  auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery::ask{});
+  auto& transactions = n.shared().transactions;
+  const auto asker = transactions.begin({}, transactions.next_age(), {});
+  auto message = std::make_shared<actors::delivery>(n.shared().dispatcher, actors::delivery::ask{.chain = asker});
   message->to = {0, ++n.shared().contexts[0].last_id, {}};
   message->payload = value::of(transfer{1, "t", "c"});
   n.shared().dispatcher.deliver(std::move(message));  // an account that was itself asked now asks a ledger
@@ -215,6 +217,7 @@ TEST_CASE("bulkhead: given a queue of new requests, then the ask of a request th
   CHECK_FALSE(queued->done());
   n.advance(milliseconds(100));
   CHECK(queued->ok());
+  transactions.abort(*asker);
 }
 
 TEST_CASE("bulkhead: given a crashed partition, then an ask waits for its restart if that leaves enough time, and is refused otherwise") {

@@ -16,6 +16,39 @@ namespace crema::testing::reference_data_test {
 using namespace std::chrono_literals;
 using actors::reference_data;
 
+// A directory whose names are unique, and a policy that counts its entries after each change.
+struct title {
+  std::string title;
+  static field_list fields() { return {field<&title::title>("title")}; }
+};
+struct size {
+  std::int64_t size = 0;
+  static field_list fields() { return {field<&size::size>("size")}; }
+};
+struct entry : state<"entry", title> {};
+struct add_entry : command<"add_entry", title> {};
+struct entry_added : event<"EntryAdded", title> {};
+struct census : state<"census", size> {};
+struct take_census : command<"take_census", title> {};
+struct census_taken : event<"CensusTaken", size> {};
+
+result<outcome> decide(const entry&, const add_entry& c, const given& g) {
+  const auto has_title = [&](const reference_row& r) { return r.state.as<entry>()->title == c.title; };
+  if (std::ranges::any_of(g.all<entry>(), has_title)) return rejection::conflict("Taken.");
+  return record_event<entry_added>(c);
+}
+result<outcome> decide(const census&, const take_census&, const given& g) {
+  return record_event<census_taken>(size{std::ssize(g.all<entry>())});
+}
+
+system_declaration declare_directory() {
+  system_builder s("directory");
+  s.context<entry>("entry", "entry", "entries").handles<add_entry>().records<entry_added>().on_create<add_entry>().is_reference_data();
+  s.context<census>("census", "census", "censuses").handles<take_census>().records<census_taken>().keyed_by<take_census>(&title::title);
+  s.whenever<entry_added>().tell<take_census>();
+  return std::move(s).build();
+}
+
 namespace {
 
 struct till : stepped_node {
@@ -296,6 +329,28 @@ TEST_CASE(
     for (shard_id s = 0; s < all.size(); ++s) CHECK(all.sells_at(s, all[0].row<price_list::product>("menu", all.latte)->price));
   }
   CHECK(std::min(named, confirmed) > 0);
+}
+
+TEST_CASE("reference data: of two transactions that each check the rows and add one, the second sees the first") {
+  stepped_shards all(declare_directory(), {}, GENERATE(layouts()));
+  all.wait(1s);
+  const auto first = all.shard_of("entry", 0).send("entry", {}, compose<add_entry>(title{"tea"}));
+  const auto second = all.shard_of("entry", 1).send("entry", {}, compose<add_entry>(title{"tea"}));
+  all.wait(1s);
+  REQUIRE((first->done() && second->done()));
+  CHECK(first->ok() != second->ok());
+  CHECK(all.rows<entry>("entry").size() == 1);
+}
+
+TEST_CASE("reference data: a policy sees the change that has caused it, before any copy has it") {
+  stepped_shards all(declare_directory(), {}, GENERATE(layouts()));
+  all.wait(1s);
+  all.intercepts = [](const actors::message_batch& b) { return b.context == actors::reference_message::context; };
+  (void)all.shard_of("entry").send("entry", {}, compose<add_entry>(title{"tea"}));
+  all.wait(1s);
+  const auto counted = all.rows<census>("census");
+  REQUIRE(counted.size() == 1);
+  CHECK(counted.begin()->second.size == 1);
 }
 
 TEST_CASE("reference data: whether there is any order is seen at once, also where the rows are cached") {

@@ -4,8 +4,8 @@
 #include <crema/system_builder.hpp>
 #include <nlohmann/json.hpp>
 
-#include "actors/messaging/ask_message.hpp"
 #include "actors/supervision/services.hpp"
+#include "actors/transactions/remote/ask_message.hpp"
 #include "core/encoding/json.hpp"
 #include "testkit/rng.hpp"
 #include "tests/actors/stepped_shards.hpp"
@@ -57,14 +57,18 @@ struct open_account : command<"open_account", branch> {};
 struct perform : command<"perform", amount, script> {};
 /// Changes the balance, and is declared to overlap.
 struct tally : command<"tally", amount> {};
-/// Like `tally`, but its rule looks whether any clerk has recorded something. With several shards, all must be asked for that.
+/// Like `tally`, but changes nothing once there is a locker. With several shards, all must be asked for that.
 struct stamp : command<"stamp", amount> {};
 struct show_balance : command<"show_balance"> {};
+/// No step changes its answer.
+struct show_branch : command<"show_branch"> {};
 
 struct locker : state<"locker", amount> {};
 struct rented : event<"Rented", amount> {};
 /// The amount is the locker's key.
 struct rent : command<"rent", amount> {};
+/// Is rejected if the locker exists.
+struct check_vacant : command<"check_vacant", amount> {};
 /// When an account pays `jackpot`, each account whose balance is the opening one plus that gets 1.
 struct pay_bonus : command<"pay_bonus"> {};
 
@@ -90,6 +94,8 @@ step forward(std::int64_t at, std::int64_t to, std::int64_t sum) { return {{inst
 /// Asks the accounts `at`, `at + stride` and `at + 2 * stride` at once.
 step change_three(std::int64_t at, std::int64_t stride, std::int64_t by) { return {{instruction{"three", at, by, stride}}}; }
 step look_at(std::int64_t at) { return {{instruction{"look", at}}}; }
+step look_at_branch(std::int64_t at) { return {{instruction{"branch", at}}}; }
+step look_at_locker(std::int64_t key) { return {{instruction{"vacant", 0, key}}}; }
 /// The root's clerk answers after `clerk_time`.
 const step approval{{instruction{"approve"}}}, refusal{{instruction{"decline"}}};
 
@@ -108,6 +114,15 @@ result<outcome> ask_for(const step& s) {
   if (s.verb == "forward") return ask(changing(-s.amount, {change(s.next, s.amount)})).at(s.at);
   if (s.verb == "forward twice") return ask(changing(-s.amount, {forward(s.next, s.at + 3, s.amount)})).at(s.at);
   if (s.verb == "look") return ask(show_balance{}).at(s.at);
+  if (s.verb == "branch") return ask(show_branch{}).at(s.at);
+  if (s.verb == "vacant") return ask<check_vacant>(amount{s.amount});
+  if (s.verb == "slow and quick") return ask_all(ask(changing(s.amount, {approval})).at(s.at), ask(changing(2 * s.amount)).at(s.at));
+  if (s.verb == "each other")
+    return ask_all(ask(changing(1, {approval, change(s.next, 1)})).at(s.at), ask(changing(1, {approval, change(s.at, 1)})).at(s.next));
+  // The rejection counts once the clerk has answered. The root then pays a fine of 1.
+  if (s.verb == "or fine")
+    return ask_all(ask(approve{}),
+                   ask(changing(s.amount)).at(s.at).recording_if_rejected<changed>(amount{-1}, balance{opening_balance - 1}, seen{}));
   if (s.verb == "approve") return ask(approve{});
   return ask(decline{});
 }
@@ -124,10 +139,15 @@ result<outcome> decide(const account& s, const perform& c, const given& g) {
   return g.replies.size() < c.steps.size() ? ask_for(c.steps[g.replies.size()]) : record_change(s, c.amount, g);
 }
 result<outcome> decide(const account& s, const tally& c, const given& g) { return record_change(s, c.amount, g); }
-result<outcome> decide(const account& s, const stamp& c, const given& g) { return record_change(s, g.any<clerk>() ? 0 : c.amount, g); }
+result<outcome> decide(const account& s, const stamp& c, const given& g) { return record_change(s, g.any<locker>() ? 0 : c.amount, g); }
 result<outcome> decide(const account& s, const pay_bonus&, const given& g) { return record_change(s, 1, g); }
 result<outcome> decide(const locker&, const rent& c, const given&) { return record_event<rented>(c); }
 result<outcome> decide(const account& s, const show_balance&, const given&) { return nothing().answering<changed>(s, amount{}); }
+result<outcome> decide(const account& s, const show_branch&, const given&) { return nothing().answering<opened>(s, balance{}); }
+result<outcome> decide(const locker&, const check_vacant&, const given& g) {
+  if (g.exists) return rejection::conflict("Rented.");
+  return nothing();
+}
 result<outcome> decide(const clerk&, const approve&, const given&) { return nothing(); }
 result<outcome> decide(const clerk&, const decline&, const given&) { return rejection::conflict("Declined."); }
 result<outcome> decide(const audit& s, const audit_change& c, const given&) { return record_event<audited>(balance{s.balance + c.amount}); }
@@ -139,9 +159,9 @@ void apply(rows<turnover>& all, const changed& e, const event_meta& m) {
 system_declaration declare_bank() {
   system_builder s("bank");
   s.context<account>("account", "account", "accounts")
-      .handles<open_account, perform, tally, stamp, pay_bonus, show_balance>()
+      .handles<open_account, perform, tally, stamp, pay_bonus, show_balance, show_branch>()
       .records<opened, changed>()
-      .asks<perform, tally, stamp, rent, show_balance, approve, decline>()
+      .asks<perform, tally, stamp, rent, check_vacant, show_balance, show_branch, approve, decline>()
       .overlaps<tally, stamp>()
       .finder("findByBalance", &account::balance)
       .lives_with<open_account>(&branch::branch)
@@ -149,9 +169,10 @@ system_declaration declare_bank() {
   s.context<clerk>("clerk", "clerk", "clerks").handles<approve, decline>();
   s.context<audit>("audit", "audit", "audits").handles<audit_change>().records<audited>();
   s.context("desk");
-  s.context<locker>("locker", "locker", "lockers").handles<rent>().records<rented>().keyed_by<rent>([](const rent& c) {
-    return std::to_string(c.amount);
-  });
+  s.context<locker>("locker", "locker", "lockers")
+      .handles<rent, check_vacant>()
+      .records<rented>()
+      .keyed_by<rent, check_vacant>([](const auto& c) { return std::to_string(c.amount); });
   s.whenever<changed>()
       .when([](const changed& e) { return e.amount == -jackpot; })
       .tell_all<pay_bonus>("findByBalance", opening_balance + jackpot);
@@ -248,6 +269,8 @@ struct bank : testing::stepped_shards {
     }
     return sum;
   }
+
+  std::int64_t repeats() { return metric("crema_chain_repeats_total"); }
 
   void check_no_trace() {
     CHECK(gains().empty());
@@ -352,23 +375,176 @@ TEST_CASE("transactions: a chain that asks one partner again sees its own steps 
 
 TEST_CASE("transactions: a chain can read its own root, and cannot change it") {
   bank b(each_layout());
-  CHECK(outcome_of(b.begin(1, changing(1, {forward(2, 1, 5)}))) == "This account cannot be changed by a request that it makes itself.");
+  CHECK_THAT(outcome_of(b.begin(1, changing(1, {forward(2, 1, 5)}))),
+             Contains("form a cycle: account/") && Contains("account/2 asks account/1"));
   CHECK(outcome_of(b.begin(1, changing(1, {look_at(1)}))) == "ok");
   CHECK(b.row(1).seen == opening_balance);
   CHECK(b.settle() == by_account{{1, 1}});
 }
 
-TEST_CASE("transactions: an ask that records nothing reads the committed state at once, and holds nothing") {
+TEST_CASE("transactions: two asks of one transaction to one aggregate take turns") {
   bank b(each_layout());
-  (void)b.begin(1, changing(-50, {change(2, 50), approval}));
-  for (const auto held : {1, 2}) {  // the root, and its partner
-    CHECK(outcome_of(b.begin(3, changing(0, {look_at(held)}))) == "ok");
-    CHECK(b.row(3).seen == opening_balance);
-  }
-  const auto reader = b.begin(4, changing(0, {look_at(5), approval}));
-  CHECK(outcome_of(b.begin(5, changing(1))) == "ok");
-  CHECK(b.settle() == by_account{{1, -50}, {2, 50}, {5, 1}});
-  CHECK(outcome_of(reader) == "ok");
+  const auto sent = b.begin(1, changing(0, {{{instruction{"slow and quick", 2, -10}}}}));
+  CHECK(b.settle() == by_account{{2, -30}});
+  CHECK(b.changes_of(2).at(0).amount == -10);
+  CHECK((sent->ok() && b.repeats() == 0));
+}
+
+TEST_CASE("transactions: asks of one transaction that wait for each other are rejected at once, and the error names the cycle") {
+  bank b(each_layout());
+  const auto sent = b.begin(1, changing(0, {{{instruction{"each other", 2, 0, 3}}}}));
+  b.pass(clerk_time);
+  REQUIRE(sent->done());
+  CHECK(sent->answer->refused.value().kind == rejection_kind::conflict);
+  CHECK_THAT(outcome_of(sent), Contains("account/2 asks account/3") && Contains("account/3 asks account/2") && !Contains("account/1"));
+  CHECK(b.settle().empty());
+}
+
+TEST_CASE("transactions: a timer whose transaction waits for itself becomes a dead letter at its first attempt") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(0, {forward(2, 2, 1)}, 100ms));
+  b.pass(200ms);
+  CHECK(b.rows_in(storage::table::deadletters) == 1);
+  CHECK(outcome_of(b.begin(1, changing(-1, {change(2, 1)}))) == "ok");
+}
+
+// Reads
+
+TEST_CASE("transactions: what an ask has read stays true until its transaction ends") {
+  bank b(each_layout());
+  const auto reader = b.begin(1, changing(0, {look_at(2), approval}));
+  CHECK(b.holds(2).at(0).at("root") == "account/1");
+  CHECK(outcome_of(b.begin(4, changing(0, {look_at(2)}))) == "ok");
+  const auto how = GENERATE(range(0, 4));
+  CAPTURE(b.size(), how);
+  const auto writer = how == 0   ? b.begin(2, changing(5))
+                      : how == 1 ? b.begin(2, compose<tally>(amount{5}))
+                      : how == 2 ? b.begin(3, changing(0, {change_overlapping(2, 5)}))
+                                 : b.begin(2, changing(5, {look_at(3)}));
+  b.pass(clerk_time - 10ms);
+  CHECK(outcome_of(writer) == "waits");
+  CHECK(b.settle() == by_account{{2, 5}});
+  CHECK((reader->ok() && writer->ok() && b.repeats() == 0));
+}
+
+TEST_CASE("transactions: an ask that only reads waits for a pending step that would change its answer") {
+  bank b(each_layout());
+  const bool commits = GENERATE(false, true), cancel_out = GENERATE(false, true);
+  CAPTURE(b.size(), commits, cancel_out);
+  (void)b.begin(1, changing(0, {change_overlapping(2, 50), commits ? approval : refusal}));
+  if (cancel_out) (void)b.begin(4, changing(0, {change_overlapping(2, -50), refusal}));
+  const auto reader = b.begin(3, changing(0, {look_at(2)}));
+  CHECK(outcome_of(reader) == "waits");
+  (void)b.settle();
+  CHECK(b.row(3).seen == opening_balance + (commits ? 50 : 0));
+}
+
+TEST_CASE("transactions: a reader and the steps that leave its answer unchanged do not wait for each other") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(0, {look_at_branch(2), change_overlapping(2, -1), approval}));
+  CHECK(outcome_of(b.begin(3, changing(0, {look_at_branch(2), change_overlapping(2, -2)}))) == "ok");
+  (void)b.begin(4, changing(0, {look_at_branch(5), approval}));
+  (void)b.begin(6, changing(0, {change(5, 4), approval}));
+  CHECK(outcome_of(b.begin(3, changing(0, {look_at_branch(5), look_at(6)}))) == "ok");  // the decision of 6 has no step yet
+  CHECK(b.settle() == by_account{{2, -3}, {5, 4}});
+  CHECK(b.metric(R"(crema_conflicts_total{context="account"})") == 0);
+}
+
+TEST_CASE("transactions: an aggregate that an ask has not found is not created until its transaction ends") {
+  bank b(each_layout());
+  const auto reader = b.begin(1, changing(0, {look_at_locker(7), approval, look_at_locker(7)}));
+  const auto creator = b.begin(2, changing(0, {rent_locker(7)}));
+  CHECK(outcome_of(creator) == "waits");
+  (void)b.settle();
+  CHECK((reader->ok() && creator->ok()));
+}
+
+TEST_CASE("transactions: of two transactions that each read the aggregate that the other changes, the second sees the first") {
+  bank b(each_layout());
+  const auto first = b.begin(1, changing(-70, {look_at(2), approval}));
+  b.pass(10ms);
+  const auto second = b.begin(2, changing(-80, {look_at(1), approval}));
+  CHECK(b.settle() == by_account{{1, -70}, {2, -80}});
+  CHECK((b.row(1).seen == opening_balance && b.row(2).seen == opening_balance - 70));
+  CHECK((first->ok() && second->ok() && b.metric("crema_deadlocks_total") == 1));
+}
+
+TEST_CASE("transactions: a rejection stays true until the coordinator has recorded it") {
+  bank b(each_layout());
+  const auto fined = b.begin(1, changing(0, {{{instruction{"or fine", 2, -150}}}}));
+  (void)b.begin(3, changing(0, {change(2, 100), look_at(1)}));
+  CHECK(b.settle() == by_account{{1, -1}, {2, 100}});
+  CHECK(outcome_of(fined) == "Not enough money.");
+  CHECK(b.row(3).seen == opening_balance - 1);
+}
+
+TEST_CASE("transactions: the record of a rejection waits for the readers of its aggregate") {
+  bank b(each_layout());
+  const auto fined = b.begin(1, changing(0, {{{instruction{"or fine", 2, -150}}}}));
+  (void)b.begin(3, changing(0, {look_at(1), approval, approval, look_at(1)}));
+  CHECK(b.settle() == by_account{{1, -1}});
+  CHECK(outcome_of(fined) == "Not enough money.");
+  CHECK(b.row(3).seen == opening_balance);
+}
+
+TEST_CASE("transactions: readers that keep coming do not starve a writer") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(0, {look_at(2), approval}));
+  const auto writer = b.begin(2, changing(5));
+  b.pass(200ms);
+  (void)b.begin(3, changing(0, {look_at(2), approval}));
+  b.pass(110ms);
+  CHECK(outcome_of(writer) == "ok");
+  (void)b.settle();
+  CHECK(b.row(3).seen == opening_balance + 5);
+}
+
+TEST_CASE("transactions: a participant that only reads stores nothing, and gets no commit decision") {
+  bank b(3);
+  const auto records = b.home(2).rows_in(storage::table::journal);
+  b.intercepts = [](const actors::message_batch& batch) {
+    CHECK_FALSE(carries(batch, ask_message::kind::commit));
+    return false;
+  };
+  CHECK(outcome_of(b.begin(1, changing(1, {look_at(2), look_at(5)}))) == "ok");
+  CHECK(b.holds(2).empty());
+  CHECK(b.home(2).rows_in(storage::table::journal) == records);
+}
+
+TEST_CASE("transactions: given a shard that loses a shared lock, then the reader runs again, however it would have ended") {
+  bank b(3);
+  const auto last = GENERATE(look_at(3), look_at(5), refusal);
+  CAPTURE(last.verb, last.at);
+  const auto reader = b.begin(1, changing(0, {look_at(2), approval, last}));
+  b.home(2).crash();
+  b.run_until_idle();
+  CHECK(outcome_of(b.begin(2, changing(5))) == "ok");
+  const auto other = b.begin(4, changing(0, {look_at(5)}));  // the coordinator's shard learns of the new leader
+  b.pass(50ms);
+  REQUIRE(other->ok());
+  const auto repeats = b.repeats();
+  (void)b.settle();
+  CHECK(outcome_of(reader) == (last.verb == "look" ? "ok" : "Declined."));
+  CHECK(b.repeats() == repeats + 1);
+}
+
+TEST_CASE("transactions: a shared lock is dropped while its coordinator's shard is down") {
+  bank b(3);
+  (void)b.begin(1, changing(0, {look_at(2), approval}));
+  b.cut_off(1);
+  const auto writer = b.begin(2, changing(5));
+  b.pass(1500ms);
+  CHECK(outcome_of(writer) == "ok");
+}
+
+TEST_CASE("transactions: a read that follows from a commit does not overtake the commit decision") {
+  bank b(3);
+  b.lose_all(ask_message::kind::commit);
+  (void)b.begin(1, changing(-50, {change(2, 50)}));
+  (void)b.begin(1, changing(0, {look_at(2)}));
+  b.pass(500ms);
+  (void)b.settle();
+  CHECK(b.row(1).seen == opening_balance + 50);
 }
 
 // Conflicts
@@ -486,6 +662,45 @@ TEST_CASE("transactions: a chain that makes an older one wait goes on, as long a
   CHECK((older->ok() && younger->ok()));
   CHECK(b.changes_of(3).at(0).amount == 2);
   CHECK(b.metric("crema_chain_repeats_total") == 0);
+}
+
+TEST_CASE("transactions: transactions that take their locks in one order wait, and none is aborted") {
+  bank b(each_layout());
+  // The youngest holds 5 and waits for 6, while the oldest comes to wait for 5.
+  const auto oldest = b.begin(1, changing(0, {approval, change(5, 1), change(6, 1)}));
+  const auto holder = b.begin(2, changing(0, {change(6, 2), approval, approval}));
+  const auto youngest = b.begin(3, changing(0, {change(5, 4), change(6, 4)}));
+  CHECK(b.settle() == by_account{{5, 5}, {6, 7}});
+  CHECK((oldest->ok() && holder->ok() && youngest->ok() && b.repeats() == 0));
+}
+
+TEST_CASE("transactions: of three transactions in a cycle, only the youngest runs again, also if the first probes are lost") {
+  bank b(each_layout());
+  const bool loses_probes = GENERATE(false, true);
+  std::vector<answer> sent;
+  for (const auto root : {1, 2, 3}) {
+    sent.push_back(
+        b.begin(static_cast<std::uint64_t>(root), changing(0, {change(4 + root % 3, root), approval, change(4 + (root + 1) % 3, root)})));
+    b.pass(10ms);
+  }
+  if (loses_probes) b.lose_all(ask_message::kind::search);
+  b.pass(clerk_time);
+  CHECK(b.repeats() == (loses_probes && b.size() > 1 ? 0 : 1));
+  CHECK(b.settle() == by_account{{4, 5}, {5, 4}, {6, 3}});
+  CHECK((std::ranges::all_of(sent, &testing::stepped_node::pending::ok) && b.repeats() == 1));
+  CHECK_THAT(b.home(3).node().causal_tree(0, 3)->write().dump(), Contains(R"("kind":"repeat")"));
+}
+
+TEST_CASE("transactions: a command that could not get its turn in time is rejected as overload, long before its deadline") {
+  bank b(each_layout());
+  std::vector<answer> sent;
+  for (int i = 0; i < 30; ++i) sent.push_back(b.begin(1, changing(1, {approval})));
+  b.pass(4 * clerk_time);
+  CHECK(outcome_of(sent.back()) == "Too many requests wait for account 1.");
+  CHECK(outcome_of(b.begin(1, changing(1), 1s)) == "Too many requests wait for account 1.");
+  b.pass(2s);
+  CHECK(b.settle().at(1) >= 15);
+  for (const auto& one : sent) CHECK((one->ok() || one->answer.value().refused->kind == rejection_kind::overloaded));
 }
 
 TEST_CASE("transactions: given transfers in all directions and any order of the actors, then none fails and no money is made or lost") {
@@ -629,7 +844,9 @@ TEST_CASE("transactions: while the root's shard is away, its pending step stays 
   CHECK(hold.at("state") == "waiting for another shard");
   CHECK((hold.at("root") == "account/1" && hold.at("rootShard") == 1 && hold.at("since") == since));
   CHECK(b.row(2).balance == opening_balance);
-  CHECK(outcome_of(b.begin(6, changing(0, {look_at(2)}))) == "ok");
+  CHECK(outcome_of(b.begin(6, changing(0, {look_at_branch(2)}))) == "ok");
+  for (const auto& conflicting : {changing(0, {change(5, 1), look_at(2)}), changing(0, {change(5, 1), change(2, 1)})})
+    CHECK(outcome_of(b.begin(6, conflicting)) == "Shard 1 does not answer, and one of its transactions has locked account 2.");
   CHECK(outcome_of(b.begin(6, changing(-7, {change(5, 7)}))) == "ok");
 
   b.intercepts = {};
@@ -640,6 +857,21 @@ TEST_CASE("transactions: while the root's shard is away, its pending step stays 
     expected[2] += 5;
   }
   CHECK(b.settle() == expected);
+}
+
+TEST_CASE("transactions: a message that waits for a silent coordinator does not hold back the overlapping steps behind it") {
+  bank b(3);
+  (void)b.begin(2, changing(3, {}, 100ms));
+  (void)b.begin(1, changing(0, {change_overlapping(2, 1), approval}));
+  b.cut_off(1);
+  b.pass(200ms);
+  const auto early = b.begin(3, changing(0, {change_overlapping(2, 10)}));
+  CHECK(outcome_of(early) == "waits");
+  b.pass(1300ms);
+  CHECK(outcome_of(early) == "ok");
+  CHECK(outcome_of(b.begin(2, compose<tally>(amount{20}))) == "ok");
+  CHECK(b.gains() == by_account{{2, 30}});
+  CHECK(b.settle().at(2) >= 33);
 }
 
 TEST_CASE("transactions: given a partner's shard that restarts with two chains that will wait for each other, then both commit") {
@@ -794,6 +1026,17 @@ TEST_CASE("transactions: a step whose rule makes a lookup does not overlap") {
   CHECK(outcome_of(second) == "waits");
   CHECK(b.settle() == by_account{{2, 5}});
   CHECK(b.metric("crema_overlap_violations_total") == 0);
+}
+
+TEST_CASE("transactions: a lookup that finds no aggregate waits for a pending one, and keeps new ones away until it ends") {
+  bank b(each_layout());
+  const bool looks_first = GENERATE(false, true);
+  CAPTURE(b.size(), looks_first);
+  const auto first = b.begin(1, changing(0, {looks_first ? change_stamped(2, 5) : rent_locker(7), approval}));
+  const auto second = b.begin(3, changing(0, {looks_first ? rent_locker(7) : change_stamped(2, 5)}));
+  CHECK(outcome_of(second) == "waits");
+  CHECK(b.settle() == (looks_first ? by_account{{2, 5}} : by_account{}));
+  CHECK((first->ok() && second->ok()));
 }
 
 TEST_CASE("transactions: a key gets one aggregate, whenever the chain that would have created it aborts") {

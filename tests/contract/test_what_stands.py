@@ -100,7 +100,8 @@ def test_steps_that_overlap_pass_a_pending_one_and_a_refusal_waits_for_its_verdi
         assert stock(node) == STOCK - ORDER["qty"]
         too_many = order.meanwhile(node.post, "/orders", json=ORDER)
         await_waiter(node)
-        assert [h.get("oldestWaiter") for h in holds(node)] == ["order/3"]
+        assert sorted((h["aggregate"], h["root"], h.get("oldestWaiter")) for h in holds(node)) == [
+            ("customer/1", "order/1", None), ("customer/1", "order/3", None), ("foodCatalog/1", "order/1", "order/3")]
     assert order.answer.result().status_code == 201 and too_many.result().status_code == 409
     assert [e["stock"] for e in all_events(node, type="StockChanged")] == [STOCK - ORDER["qty"], STOCK - 2 * ORDER["qty"]]
 

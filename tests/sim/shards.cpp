@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "actors/messaging/ask_message.hpp"
 #include "actors/runtime/journal_message.hpp"
 #include "actors/supervision/services.hpp"
+#include "actors/transactions/remote/ask_message.hpp"
 #include "storage/backup/restore/restore.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"

@@ -10,7 +10,6 @@ namespace cafe {
 
 namespace {
 
-// Two managers may still add one name at the same moment.
 std::optional<rejection> check_name(const std::string& name, const given& g) {
   for (const auto& other : g.all<product>())
     if (other.id != g.id && other.state.as<product>()->product_name == name)

@@ -102,7 +102,9 @@ def test_the_menu_needs_no_shard_that_is_down(one_shard_on_each_node):
 
     n1.kill9()
     assert sells_at(n2, 1, 2, 200)
-    changed = n3.patch("/products/1", json={"price": won(300)})
+    # A new price is checked against the shop's currency, which shard 0 may have changed.
+    assert n3.patch("/products/1", json={"price": won(300)}).status_code == 503
+    changed = n3.patch("/products/1", json={"category": "hot"})
     assert (changed.status_code, changed.headers["Crema-Pending-Shards"]) == (200, "0")
 
     n2.kill9()  # the product's own shard
@@ -110,9 +112,9 @@ def test_the_menu_needs_no_shard_that_is_down(one_shard_on_each_node):
         node.kill9()
         node.launch()
         wait_until(lambda: Cluster.status(node) and node.get(f"/orders/{300 + shard}").status_code == 404, "its shard answers")
-        assert sells_at(node, 1, shard, 300)
+        assert sells_at(node, 1, shard, 200)
         for path in ("/products", "/products/1"):
             found = answered(lambda: node.get(path))
-            assert '"amount":300' in found.text and "1" in found.headers["Crema-Stale-Shards"] and found.headers["Cache-Control"] == "no-store"
+            assert '"category":"hot"' in found.text and "1" in found.headers["Crema-Stale-Shards"] and found.headers["Cache-Control"] == "no-store"
         assert node.get("/products/4").status_code == 404
         assert n3.get(order).headers["ETag"] == version  # also without shard 0

@@ -1,4 +1,4 @@
-#include "actors/messaging/ask_server.hpp"
+#include "actors/transactions/remote/ask_server.hpp"
 
 #include <algorithm>
 #include <list>
@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "actors/messaging/ask_message.hpp"
+#include "actors/transactions/remote/ask_message.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log.hpp"
@@ -15,8 +15,6 @@
 namespace crema::actors {
 
 namespace {
-
-constexpr milliseconds inquire_every{200};  // and about the chains that have been here for longer
 
 struct await_commit {};
 struct inquire_now {};
@@ -101,12 +99,14 @@ class ask_server : public base_actor {
                     replies_->send(early_replies_);
                     early_replies_.clear();
                   },
-                  [this](votes_have_come) { replies_->send_durable(); }, [this](const chain_has_conflict& m) { inquire({m.which}); },
+                  [this](votes_have_come) { replies_->send_durable(); }, [this](const chain_waits& m) { inquire({m.which}); },
                   [this](inquire_now) {
                     will_inquire_ = false;
                     auto all = shared_.transactions.joined_chains();
                     if (!all.empty()) inquire_later();
-                    std::erase_if(all, [&](const chain_ptr& c) { return shared_.time.steady_ms() - c->since_ms < inquire_every.count(); });
+                    std::erase_if(
+                        all, [&](const chain_ptr& c) { return shared_.time.steady_ms() - c->since_ms < chain::inquire_every.count(); });
+                    for (const auto& c : all) shared_.transactions.note_inquiry(*c, shared_.is_shard_restarting(c->id.shard));
                     inquire(all);
                   });
   }
@@ -132,6 +132,9 @@ class ask_server : public base_actor {
       if (item.is == kind::probe) at_once[b.from].items.push_back(item);
       if (item.is == kind::abort) shared_.transactions.carry_out(item.chain, std::nullopt);
       if (item.is == kind::commit) commit(item);
+      if (item.is == kind::undecided) shared_.transactions.note_undecided(item.chain);
+      if (item.is == kind::search) shared_.transactions.continue_search(item.chain, decode_probe(item.body), b.from);
+      if (item.is == kind::victim) shared_.transactions.abort_victim(item.chain);
     }
     replies_->send(at_once);
   } catch (const decode_error& e) {
@@ -153,7 +156,10 @@ class ask_server : public base_actor {
     auto& ask = d->as<delivery::ask>();
     try {
       const auto head = decode_ask(item.body, shared_.types, *d);
-      ask.chain = shared_.transactions.join(item.chain, head.age, head.root);
+      if (const auto* const reads = d->payload.as<validate_reads>())
+        return shared_.transactions.validate(item.chain, reads->participation) ? confirm_reads(from, item) : answer(kind::retry);
+      ask.chain =
+          shared_.transactions.join(item.chain, head.age, head.root, static_cast<std::int64_t>(replies_->incarnation() + ask.number));
     } catch (const decode_error& e) {
       const auto why = rejection::stopped(std::string("The partner's shard runs another version: ") + e.what() + ".");
       return answer(kind::reply, encode_reply({.refused = why}, {}, shared_.types));
@@ -168,6 +174,12 @@ class ask_server : public base_actor {
     asked_.emplace(ask.number, taken_ask{from, item.ask, ask.chain, std::move(span)});
     if (const auto bulkhead = shared_.directory.bulkhead(d->to.context).get()) return send_to(bulkhead, std::move(d));
     shared_.dispatcher.deliver(std::move(d));
+  }
+
+  // The barrier proves that this node still led the shard when it had the locks.
+  void confirm_reads(shard_id from, const ask_message::item& ask) {
+    replies_->begin(from, ask.ask);
+    reply_when_durable({from, {kind::reply, ask.chain, 0, ask.ask, 0, encode_reply({}, {}, shared_.types)}});
   }
 
   // Also a refusal waits for a commit: it may depend on records that are not durable, and this node may no longer lead.
@@ -185,7 +197,7 @@ class ask_server : public base_actor {
     const auto stored =
         shared_.transactions.leave(*chain, reply.refused ? std::nullopt : std::optional(storage::record_ref{from, id.epoch}));
     if (must_repeat || !stored) return reply_when_durable({from, {kind::retry, chain->id, 0, id}, nullptr, 0, span});
-    auto body = encoded(reply, stored->all);
+    auto body = encoded(reply, stored->work);
     // An asker that is not the root stores an intent of its own, so the two syncs can overlap. A vote that another shard awaits never waits
     // for a vote itself, or two shards could wait for each other.
     const bool is_early = stored->last_appended != 0 && from != chain->id.shard && chain->awaited_votes == 0 && !chain->must_repeat;
@@ -214,21 +226,23 @@ class ask_server : public base_actor {
     replies_->add(std::move(r));
   }
 
-  std::string encoded(const ask_reply& reply, const std::set<storage::record_ref>& intents) const try {
-    return encode_reply(reply, intents, shared_.types);
+  std::string encoded(const ask_reply& reply, const remote_work& work) const try {
+    return encode_reply(reply, work, shared_.types);
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a reply cannot be sent to another shard", {{"error", e.what()}});
-    return encode_reply({.refused = rejection::failed("A partner failed to handle the request.")}, intents, shared_.types);
+    return encode_reply({.refused = rejection::failed("A partner failed to handle the request.")}, work, shared_.types);
   }
 
   void inquire(const std::vector<chain_ptr>& chains) const {
     items_by_shard all;
-    for (const auto& c : chains) all[c->id.shard].items.push_back({kind::inquiry, c->id, c->conflicts});
+    for (const auto& c : chains)
+      all[c->id.shard].items.push_back(
+          {kind::inquiry, c->id, c->has_waited ? 1U : 0U, {}, 0, encode_waits(shared_.transactions.own_waits_of(*c), shared_.types)});
     replies_->send(all);
   }
 
   void inquire_later() {
-    if (!std::exchange(will_inquire_, true)) send_after(this, inquire_every, inquire_now{});
+    if (!std::exchange(will_inquire_, true)) send_after(this, chain::inquire_every, inquire_now{});
   }
 
   const ask_server_dependencies shared_;

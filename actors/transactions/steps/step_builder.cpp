@@ -1,4 +1,4 @@
-#include "actors/transactions/step_builder.hpp"
+#include "actors/transactions/steps/step_builder.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -49,6 +49,20 @@ result<outcome> step_builder::decide(const aggregate_state& state, const value& 
     return s.run_rule ? s.run_rule({context_, state.fields, state.version, command, inputs, trace})
                       : handler->decide(state.fields.data(), command.data(), inputs);
   });
+}
+
+std::optional<result<outcome>> step_builder::decide_hypothetically(std::uint64_t id, const aggregate_state& state, const value& command,
+                                                                   timestamp at, const crema::principal& by) const {
+  lookup_results unused;
+  reference_data::reading references(*shared_.references, unused, false);
+  const given inputs{at, shared_.settings.local_time(at), id, state.exists(), &shared_.settings.system, {}, &references, by};
+  auto decided = run([&] { return context_.handler_of(command.type())->decide(state.fields.data(), command.data(), inputs); });
+  return references.was_used() ? std::nullopt : std::optional(std::move(decided));
+}
+
+aggregate_state step_builder::state_after(const aggregate_state& before, std::size_t events, value next) const {
+  const bool is_archived = satisfies(context_.archived, next);
+  return {std::move(next), before.version + events, before.last_sequence, before.created, is_archived};
 }
 
 value step_builder::folded(const value& state, const std::vector<value>& events) const {

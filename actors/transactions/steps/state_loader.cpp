@@ -1,4 +1,4 @@
-#include "actors/transactions/state_loader.hpp"
+#include "actors/transactions/steps/state_loader.hpp"
 
 #include <utility>
 

@@ -4,12 +4,13 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <crema/child_address.hpp>
-#include "actors/transactions/aggregate_state.hpp"
-#include "actors/transactions/step_dependencies.hpp"
+#include "actors/transactions/steps/aggregate_state.hpp"
+#include "actors/transactions/steps/step_dependencies.hpp"
 #include "core/base/process/step.hpp"
 
 namespace crema::actors {
@@ -25,19 +26,34 @@ struct prepared_step {
 /// Those that the record's messages create.
 std::vector<child_address> children_created_by(const storage::journal_record& r, const system_declaration& system);
 
+/// Whether a lookup could notice the step between these states: for reference data any event, and otherwise that the aggregate enters or
+/// leaves its collection. `committed` differs from `before` if the step follows intents, which may be dropped.
+inline bool changes_collection(const context_declaration& context, const aggregate_state& committed, const aggregate_state& before,
+                               const aggregate_state& after) noexcept {
+  if (after.version == before.version) return false;
+  return context.is_reference_data || after.exists() != before.exists() || after.exists() != committed.exists();
+}
+
 /// All arguments outlive it. Each method propagates what the author's code throws.
 class step_builder {
  public:
   step_builder(const step_dependencies& shared, const context_declaration& context, const process::step_label& label)
       : shared_(shared), context_(context), label_(label) {}
 
+  const context_declaration& context() const noexcept { return context_; }
   template <class Code>
   decltype(auto) run(const Code& code) const {
     return process::run_step(label_, code);
   }
   /// `inputs.local`, `inputs.exists` and `inputs.settings` are set here.
   result<outcome> decide(const aggregate_state& state, const value& command, given inputs, const trace_context& trace) const;
+  /// Runs a rule on a state that the aggregate may never have, to compare the results. The simulation does not count that as a decision.
+  /// Returns nullopt if the rule makes a lookup.
+  std::optional<result<outcome>> decide_hypothetically(std::uint64_t id, const aggregate_state& state, const value& command, timestamp at,
+                                                       const crema::principal& by) const;
   value folded(const value& state, const std::vector<value>& events) const;
+  /// `next`: `before` with that many events folded in.
+  aggregate_state state_after(const aggregate_state& before, std::size_t events, value next) const;
   bool satisfies(const state_predicate& predicate, const value& state) const;
   std::string key_of(const context_declaration& receiver, const value& command) const;
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <optional>
 
-#include "actors/transactions/aggregate_state.hpp"
-#include "actors/transactions/step_dependencies.hpp"
+#include "actors/transactions/steps/aggregate_state.hpp"
+#include "actors/transactions/steps/step_dependencies.hpp"
 #include "storage/states/refold.hpp"
 
 namespace crema::actors {

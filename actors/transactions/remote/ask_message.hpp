@@ -3,11 +3,12 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "actors/runtime/message_dispatcher.hpp"
+#include "actors/transactions/locks/deadlocks.hpp"
+#include "actors/transactions/remote/remote_work.hpp"
 
 namespace crema::actors {
 
@@ -28,10 +29,13 @@ struct ask_message {
     probe = 3,        ///< the server sends it back
     reply = 4,        ///< to `ask`
     retry = 5,        ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
-    inquiry = 6,      ///< `chain` has not ended here. `number`: its conflicts
+    inquiry = 6,      ///< `chain` has not ended here. `number`: 1 if it has waited for a lock. The body has its decision_waits
     commit = 7,       ///< of `chain`. `number`: the sequence of its root's record
     committed = 8,    ///< the server has durably recorded the steps of `chain`
     early_reply = 9,  ///< to a nested `ask`, before the intents are durable. It is no vote: the reply follows
+    undecided = 10,   ///< to an inquiry: the coordinator still knows `chain`
+    search = 11,      ///< the body has a deadlock_probe, which has reached `chain`
+    victim = 12,      ///< to the coordinator of `chain`, which is the youngest transaction of a deadlock
   };
   struct item {
     kind is = kind::probe;
@@ -40,7 +44,7 @@ struct ask_message {
     ask_id ask{};
     /// The incarnation of the server: the one that has sent this, or the only one that may carry out this ask.
     std::uint64_t server = 0;
-    std::string body{};  ///< of an ask or a reply
+    std::string body{};
   };
 
   std::uint64_t next_sequence = 0;  ///< in the sender's journal; the receiver's next records come after it
@@ -62,9 +66,19 @@ std::string encode_ask(const delivery& d, const type_catalog& types);
 /// Sets the rest of what encode_ask() has written in `into`, which is an ask. Throws decode_error.
 chain_head decode_ask(std::string_view body, const type_catalog& types, delivery& into);
 
-/// The body of a reply. `intents`: those of its chain that the server knows of.
-std::string encode_reply(const ask_reply& reply, const std::set<storage::record_ref>& intents, const type_catalog& types);
+/// The body of a reply.
+std::string encode_reply(const ask_reply& reply, const remote_work& work, const type_catalog& types);
 /// Throws decode_error.
-ask_reply decode_reply(std::string_view body, const type_catalog& types, std::vector<storage::record_ref>& intents);
+ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_work& work);
+
+/// The body of an inquiry.
+std::string encode_waits(const decision_waits& waits, const type_catalog& types);
+/// Throws decode_error.
+decision_waits decode_waits(std::string_view body, const type_catalog& types);
+
+/// The body of a search.
+std::string encode_probe(const deadlock_probe& probe);
+/// Throws decode_error.
+deadlock_probe decode_probe(std::string_view body);
 
 }  // namespace crema::actors

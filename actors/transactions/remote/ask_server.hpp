@@ -1,5 +1,5 @@
 // Takes the asks of other shards, passes them to the bulkheads, replies once the intents are durable, and carries out the verdicts
-// (docs/adr/0001). It never ends a chain by itself: it asks the root's shard about those that stay.
+// (docs/adr/0001). It never drops an intent by itself: it asks the root's shard about the chains that stay.
 //
 // An ask is executed at most once. The ids of a shard's asks increase, and each names one incarnation of this server, which keeps the
 // highest id that it has taken. Any other ask may have been taken before, so it gets `retry`, and its whole chain runs again. A verdict can
@@ -28,6 +28,7 @@ struct ask_server_dependencies : shard_dependencies {
   span_recorder& spans;
   actors::directory& directory;
   const std::function<void(const message_batch&)>& send_to_shard;
+  const std::function<bool(shard_id)>& is_shard_restarting;
 };
 
 /// `parent` monitors it.

@@ -1,12 +1,12 @@
-#include "actors/messaging/ask_client.hpp"
+#include "actors/transactions/remote/ask_client.hpp"
 
 #include <algorithm>
 #include <limits>
 #include <list>
 #include <map>
 
-#include "actors/messaging/ask_message.hpp"
-#include "actors/messaging/ask_server.hpp"
+#include "actors/transactions/remote/ask_message.hpp"
+#include "actors/transactions/remote/ask_server.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/text.hpp"
@@ -47,10 +47,7 @@ class ask_client : public base_actor {
     send_verdicts({});
     return handle([this](outgoing_ask& ask) { receive(std::move(ask)); }, [this](const message_batch& b) { receive(b); },
                   [this](send_items) { flush(); }, [this](const chain_committed& m) { send_verdicts(m.id); },
-                  [this](const chain_aborted& m) {
-                    queue_for_each(m.shards, {kind::abort, m.id});
-                  },
-                  [](const verdict_deadline&) {},
+                  [this](const chain_notice& m) { queue_for_each(m.shards, m.item); }, [](const verdict_deadline&) {},
                   [this](resend_verdicts) {
                     will_resend_ = false;
                     send_verdicts({});
@@ -107,7 +104,7 @@ class ask_client : public base_actor {
   // Sending
 
   void receive(outgoing_ask ask) {
-    ++shared_.contexts[ask->from.context].asks_to_other_shards[ask->to.context];
+    if (ask->payload.as<validate_reads>() == nullptr) ++shared_.contexts[ask->from.context].asks_to_other_shards[ask->to.context];
     if (is_unreachable(ask.to())) return refuse_as_unreachable(ask);
     std::string body;
     try {
@@ -239,10 +236,10 @@ class ask_client : public base_actor {
     auto open = sent_.extract(item.ask);
     if (!open) return;
     auto& ask = open.mapped().ask;
-    std::vector<storage::record_ref> intents;
+    remote_work work;
     ask_reply reply;
     try {
-      reply = decode_reply(item.body, shared_.types, intents);
+      reply = decode_reply(item.body, shared_.types, work);
     } catch (const decode_error& e) {
       reply = {.refused = rejection::stopped("The '" + partner_of(ask) + "' runs another version: " + e.what() + ".")};
     }
@@ -251,7 +248,7 @@ class ask_client : public base_actor {
       awaited_votes_.emplace(item.ask, awaited_vote{ask->chain(), ask.to(), open.mapped().server, open.mapped().sent_ms, ask->deadline_ms});
       expect_answer(ask.to());
     }
-    shared_.transactions.add_stored_intents(*ask->chain(), intents);
+    shared_.transactions.add_remote_work(*ask->chain(), work);
     ask.answer(std::move(reply));
   }
 
@@ -276,7 +273,8 @@ class ask_client : public base_actor {
   // Only a leader that has committed since the chain's epoch knows all records that could have committed it.
   void on_inquiry(shard_id from, const ask_message::item& item) {
     if (item.chain.epoch > epoch_) return take_epoch_after(item.chain.epoch);
-    if (!shared_.transactions.may_commit(item.chain, from, static_cast<std::uint8_t>(item.number))) queue(from, {kind::abort, item.chain});
+    const bool is_known = shared_.transactions.may_commit(item.chain, from, item.number != 0, decode_waits(item.body, shared_.types));
+    queue(from, {is_known ? kind::undecided : kind::abort, item.chain});
   }
 
   // Time

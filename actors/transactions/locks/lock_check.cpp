@@ -1,0 +1,82 @@
+#include "actors/transactions/locks/lock_check.hpp"
+
+#include <algorithm>
+
+namespace crema::actors {
+
+lock_check::lock_check(transaction_manager& transactions, const step_builder& rules, const surroundings& at, const delivery& command,
+                       const chain* own, aggregate_state& state)
+    : transactions_(transactions), rules_(rules), at_(at), command_(command), own_(own) {
+  if (at.lock != nullptr) seen_ = transactions.look(*at.lock, own, state);
+  committed_.version = state.version;
+  committed_.archived = state.archived;
+  if (seen_.has_own && !seen_.has_others) state = transactions.pending_state(*at.lock);
+  if (at.decision != nullptr)
+    request_.open_decision = at.decision->is_shrinking() ? open_decision_is::validating : open_decision_is::asking;
+  request_.meets_overlapping_steps = seen_.has_others && !seen_.is_exclusive;
+  request_.meets_exclusive_step = seen_.is_exclusive;
+  request_.has_own_steps = seen_.has_own;
+}
+
+bool lock_check::may_run(lock_mode mode) {
+  request_.mode = mode;
+  if (at_.queue != nullptr) {
+    const auto& age = own_ != nullptr ? own_->age : command_.age;
+    ahead_ = at_.queue->waiter_before(own_, age.number != 0 ? std::optional(age) : std::nullopt, mode);
+    request_.is_behind_waiter = ahead_ != nullptr;
+  }
+  return may_run();
+}
+
+// A pending step may have committed in another shard already, so a reader cannot simply be ordered before it.
+void lock_check::compare_with_pending_states(const read_lock& read) {
+  const auto holds = [&](const aggregate_state& state) { return read.holds_on(state, rules_); };
+  request_.depends_on_steps = !std::ranges::all_of(transactions_.pending_states(*at_.lock), holds);
+}
+
+// The events may differ in their running totals, because the step is decided again when it commits.
+void lock_check::compare_with_pending_decision(const result<outcome>& on_committed, const result<outcome>& on_pending, bool has_looked_up) {
+  const auto are_same_kind = [&] {
+    if (!on_committed || !on_pending) return !on_committed && !on_pending;
+    if (changes_nothing(on_committed)) return changes_nothing(on_pending) && is_same_answer(on_committed->answer, on_pending->answer);
+    return on_pending->asks.empty() && !changes_nothing(on_pending) && on_committed->events.empty() == on_pending->events.empty();
+  };
+  request_.depends_on_steps = has_looked_up || !are_same_kind();
+}
+
+void lock_check::check_step(const aggregate_state& before, const aggregate_state& after) {
+  if (request_.changes_read) return;
+  if (seen_.has_readers) {
+    std::vector<chain_ptr> readers;
+    for (const auto& read : transactions_.readers_of(*at_.lock, own_))
+      if (!read->holds_on(after, rules_)) readers.push_back(read->owner);
+    request_.changes_read = !readers.empty();
+    if (request_.changes_read) return observers_.swap(readers);
+  }
+  if (!changes_collection(rules_.context(), committed_, before, after)) return;
+  if (auto locker = transactions_.locker_of(rules_.context().index, own_)) {
+    request_.needs_locked_collection = true;
+    observers_ = {std::move(locker)};
+  }
+}
+
+void lock_check::lock_collection() {
+  observers_ = transactions_.lock_collection(command_.chain(), rules_.context().index);
+  request_.needs_locked_collection = !observers_.empty();
+}
+
+blocked_attempt lock_check::blocked(bool may_overlap) {
+  const auto reason = rule_on(request_).reason;
+  if (reason == lock_reason::earlier_waiter) return {request_, ahead_->attempt.blockers, may_overlap};
+  request_.is_behind_waiter = false;
+  if (reason == lock_reason::pending_steps) observers_ = transactions_.writers_of(*at_.lock, own_);
+  if (reason == lock_reason::open_decision) {
+    const auto& holder = *at_.decision;
+    observers_ = {holder.chain};
+    if (holder.chain.get() == own_)
+      transactions_.await_own_decision(holder.chain, waits_of(*command_.as<delivery::ask>().asker, holder.path->last));
+  }
+  return {request_, std::make_shared<const std::vector<chain_ptr>>(std::move(observers_)), may_overlap};
+}
+
+}  // namespace crema::actors

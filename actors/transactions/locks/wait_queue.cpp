@@ -1,0 +1,172 @@
+#include "actors/transactions/locks/wait_queue.hpp"
+
+#include <algorithm>
+#include <numeric>
+
+namespace crema::actors {
+
+namespace {
+
+bool is_message(const lock_waiter& w) { return !w.is_decision && w.command->is_durable(); }
+
+void update_time(lock_waiter& w, std::int64_t now_ms) {
+  auto& request = w.attempt.request;
+  request.time_left_ms = w.deadline_ms == 0 ? lock_request::no_deadline : w.deadline_ms - now_ms;
+  request.transaction_has_ended = w.transaction && !w.transaction->is_open();
+  request.expected_wait_ms = 0;
+}
+
+// An outage may last as long again as it has lasted so far.
+std::int64_t expected_outage_ms(const blocker_list& blockers) {
+  std::int64_t longest = 0;
+  for (const auto& b : *blockers)
+    if (!b->coordinator_restarts) longest = std::max(longest, b->silence().count());
+  return longest;
+}
+
+// Blockers that have ended add no edge to the wait-for graph.
+bool has_same_edges(const blocker_list& before, const blocker_list& now) {
+  if (before == now) return true;
+  auto at = now->begin();
+  for (const auto& b : *before)
+    if (at != now->end() && *at == b)
+      ++at;
+    else if (b->is_open())
+      return false;
+  return at == now->end();
+}
+
+}  // namespace
+
+bool lock_waiter::holds_back(const chain* other, lock_mode mode) const {
+  // It would not run any sooner, and the outage of one shard would spread to all who come after it.
+  if (!attempt.blockers || waits_for_silent_shard) return false;
+  // An overlapping ask waits only for the steps that it would contradict, which may keep coming.
+  const bool admits_overlap = attempt.may_overlap && command->is<delivery::ask>();
+  const bool is_delayed = mode == lock_mode::exclusive || (mode == lock_mode::shared ? has_met_readers : !admits_overlap);
+  if (!is_delayed && (other == nullptr || other != transaction.get())) return false;  // the asks of one transaction keep their order
+  return std::ranges::none_of(*attempt.blockers, [other](const chain_ptr& b) { return b.get() == other; });
+}
+
+chain_ptr wait_queue::oldest_transaction() const {
+  const auto found = std::ranges::find_if(waiters_, [](const lock_waiter& w) { return w.transaction && !w.is_decision; });
+  return found == waiters_.end() ? nullptr : found->transaction;
+}
+
+const lock_waiter* wait_queue::waiter_before(const chain* transaction, std::optional<chain_age> age, lock_mode mode) const {
+  for (auto at = waiters_.begin(); at != waiters_.end() && at != tried_before_; ++at) {
+    if (!at->is_decision && age && at->age > *age) break;
+    if (at->holds_back(transaction, mode)) return &*at;
+  }
+  return nullptr;
+}
+
+wait_queue::position wait_queue::place_of(const lock_waiter& waiter) {
+  if (waiter.is_decision) return waiters_.begin();
+  return std::find_if(waiters_.rbegin(), waiters_.rend(), [&](const lock_waiter& w) { return w.is_decision || w.age <= waiter.age; })
+      .base();
+}
+
+void wait_queue::insert(position before, lock_waiter waiter) {
+  has_message_ = has_message_ || is_message(waiter);
+  waiters_.insert(before, std::move(waiter));
+}
+
+bool wait_queue::add(lock_waiter& waiter, std::int64_t now_ms) {
+  const auto before = place_of(waiter);
+  update_time(waiter, now_ms);
+  const auto ahead = std::ssize(waiters_) - std::distance(before, waiters_.end());
+  waiter.attempt.request.expected_wait_ms = std::max(ahead * turns_.expected_ms(), expected_outage_ms(waiter.attempt.blockers));
+  if (rule_on(waiter.attempt.request).action == lock_action::abort) return false;
+  note_blockers(waiter);
+  insert(before, std::move(waiter));
+  return true;
+}
+
+void wait_queue::put_back(lock_waiter waiter) {
+  if (is_message(waiter) && has_message_) {  // that message is the later one
+    const auto later = std::ranges::find_if(waiters_, is_message);
+    later->attempt = {};
+    later_messages_.splice(later_messages_.begin(), waiters_, later);
+  }
+  const auto before = std::ranges::find_if(waiters_, [&](const lock_waiter& w) { return !w.is_decision && w.age >= waiter.age; });
+  insert(before, std::move(waiter));
+}
+
+void wait_queue::remove_decision() {
+  if (has_decision()) waiters_.pop_front();
+}
+
+void wait_queue::note_blockers(lock_waiter& waiter) {
+  const auto& blockers = waiter.attempt.blockers;
+  if (!waiter.attempt.request.is_behind_waiter) {
+    waiter.has_met_readers = waiter.has_met_readers || waiter.attempt.request.changes_read;
+    waiter.waits_for_silent_shard = std::ranges::any_of(*blockers, &chain::is_in_doubt);
+  }
+  if (!waiter.wait) waiter.wait = std::make_shared<lock_wait>(lock_wait{waiter.transaction});
+  if (!waiter.wait->blockers || !has_same_edges(waiter.wait->blockers, blockers)) changed_.emplace_back(waiter.wait, blockers);
+}
+
+std::vector<changed_wait> wait_queue::take_changed_waits() {
+  std::vector<changed_wait> all;
+  for (auto& [weak, blockers] : changed_)
+    if (auto wait = weak.lock()) all.push_back({std::move(wait), std::move(blockers)});
+  changed_.clear();
+  return all;
+}
+
+bool wait_queue::serve(const server& by, std::int64_t now_ms) {
+  std::int64_t ahead = 0, turn_ms = turns_.expected_ms();
+  for (auto at = waiters_.begin(); at != waiters_.end();) {
+    if (!by.is_ready()) return false;
+    std::list<lock_waiter> taken;  // it must not be seen in the queue if its step is abandoned
+    taken.splice(taken.end(), waiters_, at++);
+    auto& w = taken.front();
+    auto& request = w.attempt.request;
+    const bool was_message = is_message(w);
+    update_time(w, now_ms);
+    bool has_run = false;
+    if (rule_on(request).action != lock_action::abort) {
+      tried_before_ = at;
+      const auto* const holder = w.attempt.blockers ? waiter_before(w.transaction.get(), {}, request.mode) : nullptr;
+      request.is_behind_waiter = holder != nullptr;
+      if (holder != nullptr)
+        w.attempt.blockers = holder->attempt.blockers;
+      else
+        has_run = by.try_now(w);
+      tried_before_.reset();
+      if (!has_run) update_time(w, now_ms);
+      request.expected_wait_ms = ahead * turn_ms;
+    }
+    if (const auto ruling = rule_on(request); has_run) {
+      turns_.note_turn(now_ms);
+      turn_ms = turns_.expected_ms();
+    } else if (ruling.action == lock_action::abort) {
+      by.abort(w, ruling.reason);
+    } else {
+      note_blockers(w);
+      waiters_.splice(at, taken);
+      ++ahead;
+      continue;
+    }
+    if (!was_message && !w.is_decision) continue;
+    // The next message joins the others by its age, and a decision that runs again may have displaced a message.
+    if (was_message && (has_message_ = !later_messages_.empty()))
+      waiters_.splice(place_of(later_messages_.front()), later_messages_, later_messages_.begin());
+    at = waiters_.begin();
+    ahead = 0;
+  }
+  return true;
+}
+
+void wait_queue::turn_length::note_turn(std::int64_t now_ms) {
+  if (const auto last_ms = std::exchange(last_turn_ms_, now_ms)) turns_ms_.push_back(now_ms - *last_ms);
+  if (turns_ms_.size() > remembered) turns_ms_.pop_front();
+}
+
+std::int64_t wait_queue::turn_length::expected_ms() const {
+  if (turns_ms_.size() < 2) return 0;
+  return (std::accumulate(turns_ms_.begin(), turns_ms_.end(), std::int64_t{0}) - std::ranges::max(turns_ms_)) / (std::ssize(turns_ms_) - 1);
+}
+
+}  // namespace crema::actors

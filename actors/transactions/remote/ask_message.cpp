@@ -1,0 +1,168 @@
+#include "actors/transactions/remote/ask_message.hpp"
+
+#include "actors/transactions/chain.hpp"
+#include "core/encoding/reply_codec.hpp"
+
+namespace crema::actors {
+
+namespace {
+
+template <class Refs>
+void put_record_refs(wire::writer& out, const Refs& refs) {
+  out.varint(refs.size());
+  for (const auto& ref : refs) {
+    out.varint(ref.shard);
+    out.varint(ref.sequence);
+  }
+}
+
+template <class Refs>
+void read_record_refs(wire::reader& in, Refs& into) {
+  for (auto left = in.varint(); left > 0; --left)
+    into.insert(into.end(), storage::record_ref{static_cast<shard_id>(in.varint()), in.varint()});
+}
+
+void put_age(wire::writer& out, const chain_age& age) {
+  for (const auto n : {static_cast<std::uint64_t>(age.began_ms), age.number, std::uint64_t{age.shard}}) out.varint(n);
+}
+
+chain_age read_age(wire::reader& in) { return {static_cast<std::int64_t>(in.varint()), in.varint(), static_cast<shard_id>(in.varint())}; }
+
+void put_decision(wire::writer& out, const decision_id& d, const type_catalog& types) {
+  out.fixed64(d.span);
+  out.varint(to_number(types.contexts[d.context]));
+  out.varint(d.aggregate);
+}
+
+decision_id read_decision(wire::reader& in, const type_catalog& types) {
+  return {in.fixed64(), index_of_context(types, in.varint()), in.varint()};
+}
+
+// The coordinator's decision comes first.
+void put_path(wire::writer& out, const decision_path& path, const type_catalog& types) {
+  if (path.asker) put_path(out, *path.asker, types);
+  put_decision(out, path.last, types);
+}
+
+}  // namespace
+
+std::string ask_message::encode() const {
+  wire::writer out;
+  out.varint(next_sequence);
+  for (const auto& i : items) {
+    out.byte(static_cast<char>(i.is));
+    storage::put_chain_id(out, i.chain);
+    for (const auto n : {i.number, i.ask.epoch, i.ask.number, i.server}) out.varint(n);
+    out.bytes(i.body);
+  }
+  return out.str();
+}
+
+ask_message ask_message::decode(std::string_view bytes) {
+  wire::reader in(bytes);
+  ask_message m{in.varint()};
+  while (!in.done())
+    m.items.push_back({static_cast<kind>(in.byte()),
+                       storage::read_chain_id(in),
+                       in.varint(),
+                       {in.varint(), in.varint()},
+                       in.varint(),
+                       std::string(in.bytes())});
+  return m;
+}
+
+std::string encode_ask(const delivery& d, const type_catalog& types) {
+  const auto& ask = d.as<delivery::ask>();
+  storage::stored_message m;
+  copy_message(m, d);
+  m.ref.where.context = m.to.context;
+  m.causation = 0;  // sequences of this shard mean nothing there
+  wire::writer out;
+  storage::encode_message(m, out, types);
+  for (const auto n : {ask.asker_span, ask.origin}) out.fixed64(n);
+  out.varint(d.sender.bits);
+  out.byte(ask.continues_work);
+  out.byte(d.locks_lookups);
+  put_age(out, ask.chain->age);
+  put_path(out, *ask.asker, types);
+  return out.str();
+}
+
+chain_head decode_ask(std::string_view body, const type_catalog& types, delivery& into) {
+  wire::reader in(body);
+  copy_message(into, storage::decode_message(in, types));
+  auto& ask = into.as<delivery::ask>();
+  for (auto* const n : {&ask.asker_span, &ask.origin}) *n = in.fixed64();
+  into.sender.bits = in.varint();
+  ask.continues_work = in.byte() != 0;
+  into.locks_lookups = in.byte() != 0;
+  const auto age = read_age(in);
+  const auto root = read_decision(in, types);
+  ask.asker = std::make_shared<const decision_path>(decision_path{root, nullptr});
+  while (!in.done()) ask.asker = std::make_shared<const decision_path>(decision_path{read_decision(in, types), ask.asker});
+  return {age, {root.context, root.aggregate, {}}};
+}
+
+std::string encode_reply(const ask_reply& reply, const remote_work& work, const type_catalog& types) {
+  wire::writer out;
+  put_record_refs(out, work.intents);
+  out.varint(work.reads.size());
+  for (const auto& read : work.reads) {
+    out.varint(read.shard);
+    out.fixed64(static_cast<std::uint64_t>(read.participation));
+    out.varint(to_number(types.contexts[read.context]));
+  }
+  out.byte(static_cast<char>(work.reference_use));
+  out.byte(reply.refused.has_value());
+  if (reply.refused) {
+    auto whole = out.str();
+    put_rejection(whole, *reply.refused);
+    return whole;
+  }
+  put_reply(out, reply.answer, types);
+  put_record_refs(out, reply.causes);
+  out.byte(reply.marked);
+  return out.str();
+}
+
+ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_work& work) {
+  wire::reader in(body);
+  read_record_refs(in, work.intents);
+  for (auto left = in.varint(); left > 0; --left)
+    work.reads.push_back(
+        {static_cast<shard_id>(in.varint()), static_cast<std::int64_t>(in.fixed64()), index_of_context(types, in.varint())});
+  work.reference_use = static_cast<std::uint8_t>(in.byte());
+  if (in.byte() != 0) return {.refused = read_rejection(in)};
+  ask_reply reply{.answer = read_reply(in, types)};
+  read_record_refs(in, reply.causes);
+  reply.marked = in.byte() != 0;
+  return reply;
+}
+
+std::string encode_waits(const decision_waits& waits, const type_catalog& types) {
+  wire::writer out;
+  for (const auto& [waiter, holder] : waits)
+    for (const auto& d : {waiter, holder}) put_decision(out, d, types);
+  return out.str();
+}
+
+decision_waits decode_waits(std::string_view body, const type_catalog& types) {
+  decision_waits all;
+  for (wire::reader in(body); !in.done();) all.insert({read_decision(in, types), read_decision(in, types)});
+  return all;
+}
+
+std::string encode_probe(const deadlock_probe& probe) {
+  wire::writer out;
+  out.fixed64(probe.search);
+  for (const auto& id : {probe.origin, probe.youngest}) storage::put_chain_id(out, id);
+  put_age(out, probe.youngest_age);
+  return out.str();
+}
+
+deadlock_probe decode_probe(std::string_view body) {
+  wire::reader in(body);
+  return {in.fixed64(), storage::read_chain_id(in), storage::read_chain_id(in), read_age(in)};
+}
+
+}  // namespace crema::actors
