@@ -35,7 +35,7 @@ build_packages=(
 command -v npm >/dev/null || build_packages+=(nodejs npm)
 test_packages=(git python3 python3-pytest python3-pytest-timeout python3-requests)
 all_packages=(
-  python3-jsonschema python3-yaml python3-aiosmtpd
+  python3-jsonschema python3-yaml python3-aiosmtpd python3-networkx
   siege httpie wrk haproxy nginx sslscan nmap procps openssl iproute2 iptables
   clang 'libclang-rt-dev|libclang-rt-14-dev' clang-tidy clang-format
   python3-venv

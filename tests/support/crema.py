@@ -21,7 +21,8 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 os.environ["CREMA_VARY_CONSTANTS"] = "yes"  # see config/README.md
 BINARY = pathlib.Path(os.environ.get("CREMA_BIN", REPOSITORY / "build" / "release" / "crema"))
 CAFE = BINARY.with_name("cafe")
-PROGRAMS = {"bank": BINARY.with_name("bank"), "cafe": CAFE, "warehouse": BINARY.parent / "tests" / "warehouse"}  # by system, if it is not in `crema`
+# By system, if it is not in `crema`
+PROGRAMS = {"bank": BINARY.with_name("bank"), "cafe": CAFE, **{name: BINARY.parent / "tests" / name for name in ("lists", "warehouse")}}
 
 # The timeouts of all tests that are not about time. They are generous, so only a defect reaches them. A test with the marker `timed` runs
 # alone, and its nodes have the timeouts of production (conftest.py).
