@@ -38,6 +38,7 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
+#include "core/encoding/reply_codec.hpp"
 #include "core/queries/health_report.hpp"
 #include "core/values/nested.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -448,9 +449,10 @@ std::optional<node::stored_answer> node::stored_response(const idempotency_key& 
   const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;  // null: it was removed
   if (entry.fingerprint != key.fingerprint || state == nullptr) return stored_answer{{key_used_otherwise(), {}, false}};
   command_response response{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
-  const auto is_its_child = [&](const context_declaration& c) { return c.parent && system().contexts[c.parent->context].state == state; };
-  if (std::ranges::any_of(system().contexts, is_its_child))
-    if (const auto r = storage::read_record(*now, sequence, shared_->types)) response.children = children_created_by(*r, system());
+  const auto r = storage::read_record(*now, sequence, shared_->types);
+  if (!r) throw decode_error("record " + std::to_string(sequence) + " is missing");
+  response.children = children_created_by(*r, system());
+  response.answer = decode_answer(r->answer);
   return stored_answer{std::move(response), sequence};
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "cannot read the stored response of an idempotency key", {{"error", e.what()}});

@@ -188,7 +188,7 @@ class entity : public base_actor {
   std::shared_ptr<storage::journal_record> make_record(const delivery& d, timestamp at) const;
   progress record(const delivery_ptr& d, const chain_ptr& of, outcome& o, value next, const lock_view& seen, timestamp at);
   progress reply(delivery& d, value answer);
-  void release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after);
+  void release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after, value answer);
   bool wakes_pending_aggregate(const storage::journal_record& r) const;
   void note_appended(delivery& d, const storage::record_ptr& written, std::uint64_t last_sequence);
   storage::record_ptr consume_by(delivery& d, std::shared_ptr<storage::journal_record> r);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "actors/entity/entity.hpp"
+#include "core/encoding/reply_codec.hpp"
 
 namespace crema::actors {
 
@@ -33,19 +34,22 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
       d->causes.push_back({in.shard, state_.last_sequence});
     return reply(*d, std::move(o.answer));
   }
-  const auto key = !o.events.empty() || state_.exists() ? d->idempotency() : std::nullopt;
-  if (!is_step && !key && !d->is_durable() && !d->is_replay() && !(of && of->has_steps)) {
+  // A write that changes nothing still stores its key: otherwise a late copy of it could undo a later change. With an answer, it is a read.
+  const auto key = d->idempotency();
+  const bool has_effect = is_step || d->is_durable() || d->is_replay() || (of && of->has_steps);
+  if (!has_effect && (!key || o.answer || !state_.exists())) {
     append_request barrier{.guard = who_.guard};
-    release_answer(barrier, d, state_);
+    release_answer(barrier, d, state_, std::move(o.answer));
     const auto written = shared_.journal.append(std::move(barrier));
     note_appended(*d, written, written ? written->sequence : 0);
     record_handled(*d, false);
     return progress::done;
   }
 
-  auto answer = o.answer || o.events.empty() ? std::move(o.answer) : o.events.front();
+  auto answer = o.answer || o.events.empty() ? o.answer : o.events.front();
   auto head = make_record(*d, at);
   head->idempotency = key;
+  if (key) head->answer = encode_answer(o.answer);
   auto effects = steps().effects_of(*head, o);
   auto step = steps().prepare(std::move(head), state_, std::move(o.events), std::move(next), std::move(effects));
   if (auto why = checks().no_capacity(*d, step.request.record->messages)) {
@@ -64,7 +68,7 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
   const bool may_be_awaited = d->is_external_fact() || (d->is_durable() && steps().satisfies(declaration().is_pending, state_.fields));
   step.request.guard = who_.guard;
   step.request.deferrable = d->is_durable() && (!may_be_awaited || wakes_pending_aggregate(*step.request.record));
-  release_answer(step.request, d, step.after);
+  release_answer(step.request, d, step.after, std::move(o.answer));
   const auto committed = shared_.transactions.commit(of, lock_, seen, step);
   if (committed.is_outdated) return progress::outdated;
   note_appended(*d, committed.root, committed.last_sequence);
@@ -81,17 +85,18 @@ entity::progress entity::reply(delivery& d, value answer) {
 }
 
 // Captures the delivery, so that it is redelivered to a successor if the append is refused.
-void entity::release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after) {
+void entity::release_answer(append_request& request, const delivery_ptr& d, const aggregate_state& after, value answer) {
   if (!d->is<delivery::request>()) return;
+  if (answer) require_encodable(answer);  // the response handler must not throw
   request.on_durable.push_back([this_node = &shared_, d, handling = own_span_, appended_us = shared_.time.steady_us(), r = request.record,
-                                resource = stored_row{who_.id, after.version, after.fields}] {
+                                resource = stored_row{who_.id, after.version, after.fields}, answer = std::move(answer)] {
     auto own = handling;
     own.span_id = {};
     this_node->spans.record({"commit", command_name(d->payload), d->to.context, d->to.id, own, handling.span_id, appended_us});
     this_node->dispatcher.acknowledge(*d);
     auto& on_answer = d->as<delivery::request>().on_answer;
     if (!on_answer) return;
-    command_response response{std::nullopt, resource};
+    command_response response{.refused = {}, .resource = resource, .answer = answer};
     if (r) response.children = children_created_by(*r, this_node->system);
     if (!r || !r->verdict) return on_answer(std::move(response));
     const milliseconds time_left(d->deadline_ms - this_node->time.steady_ms());

@@ -259,6 +259,7 @@ void node_client::ask(const node_link::ports& node, const job_ptr& j, std::optio
     auto rows = versioned({std::move(a.resource)});
     rows.front().is_replayed = a.replayed;
     rows.front().children = std::move(a.children);
+    rows.front().answer = std::move(a.answer);
     self->finish(number, std::move(rows));
   });
 }

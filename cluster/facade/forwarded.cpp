@@ -24,7 +24,15 @@ enum : std::uint8_t {
   has_owners = 64,
   has_sender = 128
 };
-enum : std::uint8_t { is_remote = 1, is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16, has_children = 32 };
+enum : std::uint8_t {
+  is_remote = 1,
+  is_refused = 2,
+  is_replayed = 4,
+  has_row = 8,
+  has_pending_shards = 16,
+  has_children = 32,
+  has_answer = 64
+};
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
 
@@ -91,6 +99,7 @@ command_response read_answer(wire::reader& in, std::uint8_t flags, const type_ca
     auto& child = a.children.emplace_back();
     decoder{in}(child.collection, child.id);
   }
+  if ((flags & has_answer) != 0) a.answer = decode_answer(in.bytes());
   return a;
 }
 
@@ -217,10 +226,10 @@ std::string encode(const forwarded_command& c) {
 std::string encode(const forwarded_response& a) {
   const auto& refused = a.answer.refused;
   const auto& row = a.answer.resource;
-  const auto flags = static_cast<std::uint8_t>(flag(a.not_leading, is_remote) | flag(refused.has_value(), is_refused) |
-                                               flag(a.answer.replayed, is_replayed) | flag(static_cast<bool>(row.row), has_row) |
-                                               flag(!a.answer.pending_shards.empty(), has_pending_shards) |
-                                               flag(!a.answer.children.empty(), has_children));
+  const auto flags = static_cast<std::uint8_t>(
+      flag(a.not_leading, is_remote) | flag(refused.has_value(), is_refused) | flag(a.answer.replayed, is_replayed) |
+      flag(static_cast<bool>(row.row), has_row) | flag(!a.answer.pending_shards.empty(), has_pending_shards) |
+      flag(!a.answer.children.empty(), has_children) | flag(static_cast<bool>(a.answer.answer), has_answer));
   auto out = encode(message_kind::answer, a.number, a.term, flags);
   if (refused) put_rejection(out, *refused);
   if (row.row) {
@@ -230,6 +239,7 @@ std::string encode(const forwarded_response& a) {
   if (!a.answer.pending_shards.empty()) encoder{out}(a.answer.pending_shards);
   if (!a.answer.children.empty()) encoder{out}(a.answer.children.size());
   for (const auto& child : a.answer.children) encoder{out}(child.collection, child.id);
+  if (a.answer.answer) wire::put_bytes(out, encode_answer(a.answer.answer));
   return out;
 }
 

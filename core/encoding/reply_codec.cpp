@@ -53,4 +53,17 @@ value read_reply(wire::reader& in, const type_catalog& types) {
   return decode_value(in, only, newer_data::skip_fields);
 }
 
+// answering() registers each type, so no declaration is needed.
+std::string encode_answer(const value& answer) {
+  if (!answer) return {};
+  wire::writer out;
+  put_reply(out, answer, {});
+  return out.str();
+}
+
+value decode_answer(std::string_view bytes) {
+  wire::reader in(bytes);
+  return bytes.empty() ? value() : read_reply(in, {});
+}
+
 }  // namespace crema

@@ -1,7 +1,8 @@
-// Answers and rejections as bytes, for a caller on another node. FROZEN: docs/formats/peer-protocol.md.
+// Answers and rejections as bytes, for a caller on another node, or for its retry. FROZEN: docs/formats/peer-protocol.md.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include <crema/record.hpp>
 #include <crema/result.hpp>
@@ -17,5 +18,10 @@ rejection read_rejection(wire::reader& in);
 void put_reply(wire::writer& out, const value& answer, const type_catalog& types);
 /// Throws decode_error, also if this program has no such type.
 value read_reply(wire::reader& in, const type_catalog& types);
+
+/// The answer to a request, for another node or for the journal. No answer has no bytes.
+std::string encode_answer(const value& answer);
+/// Skips fields that the type does not have. Throws decode_error, also if no rule of this program answers with that type.
+value decode_answer(std::string_view bytes);
 
 }  // namespace crema

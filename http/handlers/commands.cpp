@@ -220,6 +220,20 @@ problem why_refused(const site& s, const request& r, const ask_plan& plan, const
   return p;
 }
 
+// Whether a command that has succeeded has a resource to show. After a POST to a collection, that resource must be in the collection.
+bool has_resource(const request& r, const ask_plan& plan, const command_response& answer) {
+  if (r.verb == method::remove || !answer.resource.row) return false;
+  if (plan.command.id) return true;
+  const auto& context = *plan.entry->context;
+  return answer.resource.version > 0 && !(context.archived && satisfies(answer.resource, context, "archived", context.archived));
+}
+
+void add_location(response& to, std::string_view url_base, const resource_entry& entry, std::uint64_t id) {
+  text_appender line(to.headers);
+  line.append("Location: ").append(url_base).append("/").append(entry.declared->collection).append("/");
+  line.append_number(id).append("\r\n").flush();
+}
+
 process::sender_id sender_of(const site& s, const call& c) {
   using process::sender_id;
   const auto name = identity::stable_name_of(*c.requester);
@@ -276,7 +290,12 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
     auto why = why_refused(s, r, plan, *answer.refused);
     why.has_checked_key = true;  // a facade that could not look it up says that the outcome is unknown
     result = render(why, r);
-  } else if (r.verb == method::remove || !answer.resource.row) {
+  } else if (answer.answer) {
+    result = {200, content::json, "{"};
+    append_json_fields(result.body, answer.answer.type(), answer.answer.data(), time_format_of(s.facade.system()));
+    result.body += '}';
+    if (!plan.command.id && has_resource(r, plan, answer)) add_location(result, s.base(r), *plan.entry, answer.resource.id);
+  } else if (!has_resource(r, plan, answer)) {
     result = {204};
   } else {
     const auto url_base = s.base(r);
@@ -284,9 +303,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
     result.scope = s.scope_of(*plan.entry, answer.resource.id);
     if (!plan.command.id) {
       result.status = 201;
-      text_appender line(result.headers);
-      line.append("Location: ").append(url_base).append("/").append(plan.entry->declared->collection).append("/");
-      line.append_number(answer.resource.id).append("\r\n").flush();
+      add_location(result, url_base, *plan.entry, answer.resource.id);
     }
     result.body.reserve(500);
     append_resource(result.body, *plan.entry, url_base, answer.resource);
@@ -303,7 +320,7 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
 }
 
 std::optional<wait_plan> wait_after(const site& s, const request& r, const ask_plan& plan, const command_response& answer) {
-  if (plan.wait_s == 0 || answer.refused || r.verb == method::remove || !answer.resource.row) return std::nullopt;
+  if (plan.wait_s == 0 || answer.refused || answer.answer || !has_resource(r, plan, answer)) return std::nullopt;
   if (!satisfies(answer.resource, *plan.entry->context, "pending", plan.entry->context->is_pending)) return std::nullopt;
   return wait_plan{plan.entry->context, answer.resource, plan.wait_s, [&s, &r, &plan, answer](const std::optional<stored_row>& now) {
                      auto latest = answer;

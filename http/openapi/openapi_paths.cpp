@@ -219,6 +219,12 @@ json command_body(const resource_declaration& r, verb on) {
   return body_of(std::move(media));
 }
 
+// No declaration says which rules answer a client, and generators handle alternative schemas badly. So the resource keeps its schema, which
+// is that of its media type only, and the description has the other responses.
+constexpr auto if_rule_answers =
+    " If the command's rule gives an answer, the response is 200 instead: an `application/json` object with the fields of that answer, and "
+    "without an ETag.";
+
 operation command_operation(const resource_declaration& r, verb on) {
   operation o{r.collection, {}, json::object(), {404, 409, 422, 504}};
   if (on != verb::remove) {
@@ -232,9 +238,11 @@ operation command_operation(const resource_declaration& r, verb on) {
   o.parameters.push_back(parameter_ref("Idempotency-Key"));
   if (on == verb::create) {
     o.summary = "Create a resource in /" + r.collection;
+    o.description = o.summary + ". If the command leaves no resource, the response is 204, without a Location.";
     o.responses["201"] = answer("Created and durable.", as_hal(row_component(r.singular)), {"ETag", "Location", "Idempotency-Replayed"});
   } else if (on == verb::remove) {
     o.summary = "Remove or cancel a resource in /" + r.collection;
+    o.description = o.summary + ".";
     o.responses["204"] = answer("Done, and durable.", nullptr, {"Idempotency-Replayed"});
   } else {
     o.summary = (on == verb::patch ? "Update a resource in /" : "Replace a resource in /") + r.collection;
@@ -242,13 +250,14 @@ operation command_operation(const resource_declaration& r, verb on) {
     o.responses["200"] =
         answer("The updated resource. The change is durable.", as_hal(row_component(r.singular)), {"ETag", "Idempotency-Replayed"});
   }
+  o.description += if_rule_answers;
   return o;
 }
 
 operation action_operation(const resource_declaration& r, const verb_declaration& v) {
   operation o{
       r.collection, "Run the action " + v.action + " on a resource in /" + r.collection, json::object(), {404, 409, 412, 415, 422, 504}};
-  o.description = o.summary + ". A resource has the link `" + v.action + "` while this is possible.";
+  o.description = o.summary + ". A resource has the link `" + v.action + "` while this is possible." + if_rule_answers;
   o.parameters = json::array({parameter_ref("If-Match"), parameter_ref("If-None-Match"), parameter_ref("Idempotency-Key")});
   o.body = body_of(as_json(schema_ref(schema_name(r, v))));  // required, so that generated clients send its media type
   o.responses["200"] =

@@ -161,7 +161,7 @@ struct outcome {
   std::vector<value> if_rejected;  ///< events that the chain's root records if an ask fails; the caller still gets the failure
   std::vector<timer_request> timers;
   std::vector<call_request> calls;
-  value answer;  ///< the reply to an ask; by default the first event
+  value answer;  ///< see answering()
 
   /// Whether it sets or cancels a timer, or makes a call: these need a record, with or without an event.
   bool has_effects() const noexcept { return !timers.empty() || !calls.empty(); }
@@ -210,7 +210,10 @@ struct outcome {
     calls.push_back({detail::value_of<detail::type_use::call, Call>(std::forward<From>(from)...), std::move(service)});
     return std::move(*this);
   }
-  /// Sets the reply to an ask. It must come last in the expression, so a decision has only one reply.
+  /// Sets the reply for the sender of the command, whether or not the decision records events. An asker gets it instead of the first
+  /// event. An HTTP client gets it instead of the resource (docs/http.md#answers), and system_client in addition to the state. So a rule
+  /// that serves both asks and requests answers both. A timer or a policy waits for no reply, and gets none.
+  /// It must come last in the expression, so a decision has only one reply.
   template <class Reply = void, class... From>
   result<outcome> answering(From&&... from) && {
     answer = detail::value_of<detail::type_use::reply, Reply>(std::forward<From>(from)...);

@@ -55,9 +55,10 @@ template <class Row>
 struct versioned_row {
   Row row;
   std::uint64_t id = 0;
-  std::uint64_t version = 0;              ///< of an aggregate: the number of its events
+  std::uint64_t version = 0;              ///< of an aggregate: the number of its events. 0: the command has created no aggregate
   bool is_replayed = false;               ///< it is the stored result for the same idempotency key
   std::vector<child_address> children{};  ///< of a command's result: those that its events create
+  value answer{};                         ///< of a command's result: set if its rule ends with answering(); see as<Reply>()
 };
 
 /// Receives events while it exists. Its end waits for a running handler, and stores the position.
@@ -161,7 +162,7 @@ class system_client {
 
   template <class Row>
   static versioned_row<Row> typed(const versioned_row<value>& r) {
-    return {*r.row.as<Row>(), r.id, r.version, r.is_replayed, r.children};
+    return {*r.row.as<Row>(), r.id, r.version, r.is_replayed, r.children, r.answer};
   }
   template <class Row>
   static void convert(const detail::client_port::rows& found, const callback<versioned_row<Row>>& done) {

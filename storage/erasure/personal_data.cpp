@@ -5,6 +5,7 @@
 
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
+#include "core/encoding/reply_codec.hpp"
 #include "core/messages/customer_principal.hpp"
 #include "storage/erasure/person_digest.hpp"
 
@@ -23,6 +24,13 @@ void for_each_personal_text(const value& v, const std::function<void(const field
     const auto* const text = std::get_if<std::string_view>(&s);
     if (at.field.personal && text != nullptr && !text->empty() && !is_pseudonym(*text)) visit(at.field, *text);
   });
+}
+
+// Empty also if this program cannot read the answer.
+value answer_of(const journal_record& r) {
+  try {
+    return decode_answer(r.answer);
+  } catch (const decode_error&) { return {}; }
 }
 
 bool is_personal_and_no_text(const field_spec& f, const scalar& s) {
@@ -72,7 +80,7 @@ void personal_data::take(const journal_record& r) {
   collect(r);
   if (!is_first_pass()) follow(r);
   if (!r.events.empty() && is_reached(r.subject)) keys_here_.emplace(aggregate_of(r.subject), r.subject.key);
-  bool matters = is_affected(r) || is_theirs(r.principal, false);
+  bool matters = is_affected(r) || is_theirs(r.principal, false) || answers_with_their_text(r);
   for_each_message(r, [&](const stored_message& m) { matters = matters || is_affected(r, m) || is_theirs(m.principal, false); });
   if (matters) records_.insert(r.sequence);
 }
@@ -108,6 +116,7 @@ void personal_data::recognize_texts(const journal_record& r) {
   };
   for_each_decided(r, [&](const value& v) { for_each_personal_text(v, look); });
   for_each_message(r, [&](const stored_message& m) { for_each_personal_text(m.payload, look); });
+  for_each_personal_text(answer_of(r), look);
 }
 
 void personal_data::collect(const value& v) {
@@ -223,6 +232,7 @@ void personal_data::redact(journal_record& r) const {
   redact(r.principal, is_own_conversation);
   for_each_message(r, [&](stored_message& m) { redact(m.principal, is_own(m.correlation) || (r.subject.id == 0 && is_own(r))); });
   for_each_message(r, [&](stored_message& m) { has_changed = (is_affected(r, m) && redact(m, is_own(r, m))) || has_changed; });
+  has_changed = redact_answer(r) || has_changed;
   // A fingerprint is a hash of the request, from which trying all values would recover them.
   if (r.idempotency && has_changed) r.idempotency->fingerprint = 0;
   if (r.dead_lettered && (has_changed || is_own(r, r.dead_lettered->message))) redact(*r.dead_lettered);
@@ -245,6 +255,25 @@ bool personal_data::redact(value& v, aggregate_number holder, bool wholly) const
            if (!at.field.personal || text == nullptr || !(wholly ? values_.contains(*text) : covers(*text, holder))) return std::nullopt;
            return replacement_of(at.field, *text);
          });
+}
+
+// An answer may repeat what a participant has only read, and no record links the two. So the text alone decides.
+bool personal_data::answers_with_their_text(const journal_record& r) const {
+  if (r.answer.empty()) return false;
+  const auto answer = answer_of(r);
+  if (!answer) return std::ranges::any_of(values_, [&](const auto& text) { return r.answer.find(text) != std::string::npos; });
+  bool has = false;
+  for_each_personal_text(answer, [&](const field_spec&, std::string_view text) { has = has || covers(text, aggregate_of(r.subject)); });
+  return has;
+}
+
+// An answer that cannot be read is dropped.
+bool personal_data::redact_answer(journal_record& r) const {
+  if (r.answer.empty()) return false;
+  auto answer = answer_of(r);
+  const bool has_changed = !answer || redact(answer, aggregate_of(r.subject), is_own(r));
+  r.answer = encode_answer(answer);
+  return has_changed;
 }
 
 bool personal_data::redact(stored_message& m, bool wholly) const {

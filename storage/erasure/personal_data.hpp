@@ -74,6 +74,8 @@ class personal_data final : public journal_scan {
   bool covers(std::string_view text, aggregate_number holder) const;
 
   bool redact(value& v, aggregate_number holder, bool wholly) const;
+  bool answers_with_their_text(const journal_record& r) const;
+  bool redact_answer(journal_record& r) const;
   bool redact(stored_message& m, bool wholly) const;
   void redact(dead_letter& letter) const;
   bool is_theirs(const principal& who, bool is_own_conversation) const;

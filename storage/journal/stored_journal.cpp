@@ -309,7 +309,8 @@ class journal_writer::batch {
   void add(const commit_item& step) {
     assert_that(row_keys_.size() < row_keys_.capacity(), "the keys of a batch are never reallocated");
     for (const auto& r : step.replacements) replace(r);
-    if (step.row.state) sorted_.add({table::state, row_keys_.emplace_back(row_key(step.row.where, step.record->subject.id)), {}}, &step);
+    if (step.row.state && step.record->writes_row())
+      sorted_.add({table::state, row_keys_.emplace_back(row_key(step.row.where, step.record->subject.id)), {}}, &step);
     visit_changes(step.changes.view(), [this](const change& c) { sorted_.add(c); });
     if (step.record) add_record(step);
     for (const auto& [collection, more] : step.row_delta) rows_added_[collection] += more;

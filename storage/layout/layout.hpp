@@ -173,7 +173,7 @@ struct aggregate_before {
 /// Adds what a step to state `after` with `version` changes. Throws std::logic_error if that state cannot be stored.
 void derive_rows(commit_item& item, const aggregate_before& before, const value& after, std::uint64_t version);
 
-/// Adds the unchanged row of an aggregate whose record has no events but keeps an answer (an idempotency key).
+/// Adds the unchanged row of an aggregate whose record has no events but an idempotency key. At version 0, only the key stores that row.
 void derive_same_row(commit_item& item, const aggregate_before& before);
 
 /// Applies the events to the state, in place. Throws std::logic_error where the context cannot fold one.

@@ -32,6 +32,7 @@ enum part : std::uint8_t {
   part_verdict = 14,
   part_root = 15,
   part_asker_span = 16,
+  part_answer = 17,
 };
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
@@ -370,6 +371,7 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     case part_verdict: r.verdict = read_chain_id(in); break;
     case part_root: r.root = read_record_ref(in); break;
     case part_asker_span: r.asker_span = in.fixed64(); break;
+    case part_answer: r.answer = in.bytes(); break;
     default: throw decode_error("a record has an unknown part " + std::to_string(which));
   }
 }
@@ -467,6 +469,7 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
   if (r.verdict) put_chain_id(tagged(part_verdict), *r.verdict);
   if (r.root) put_record_ref(tagged(part_root), *r.root);
   if (r.is_asked()) tagged(part_asker_span).fixed64(r.asker_span);
+  if (!r.answer.empty()) tagged(part_answer).bytes(r.answer);
   tagged(part_end);
 }
 

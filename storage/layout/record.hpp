@@ -198,6 +198,9 @@ struct journal_record {
   std::vector<cancelled_timer> cancelled;                  ///< timers that this step replaces or cancels
   boxed<scheduled_time> scheduled;                         ///< set: its message is that schedule's command
   std::optional<idempotency_key> idempotency;
+  /// With `idempotency`: what the rule has answered (encode_answer). It stays encoded, because no declaration lists its type, and the
+  /// record must be readable without that type.
+  std::string answer{};
   boxed<dead_letter> dead_lettered;
   std::vector<std::uint64_t> dead_letters_removed;  ///< dead letters taken away
   std::optional<shard_id> arrived_from;             ///< set: its messages came from that shard, in their order there
@@ -225,7 +228,9 @@ struct journal_record {
   /// Its events, or those of its intent.
   const std::vector<value>& decided_events() const noexcept { return intent ? intent->events : events; }
   /// Whether it writes the state row of its subject, and is linked by `previous`.
-  bool writes_row() const noexcept { return !events.empty() || idempotency; }
+  bool writes_row() const noexcept { return !events.empty() || (idempotency && version > 0); }
+  /// Whether it stores an idempotency key although its subject has never recorded an event, and so has no row.
+  bool has_key_without_row() const noexcept { return idempotency && !writes_row(); }
   /// True for a filler record, which belongs to no aggregate. Sequences before it may have been skipped to catch up with other shards.
   bool skips() const noexcept { return events.empty() && subject.id == 0 && subject.key.empty(); }
   /// Whether the subject's number counts as allocated. A message that recorded nothing may have named any number.

@@ -27,6 +27,7 @@ class aggregates_check final : public rows_check {
         in_.fault(place_of(r) + " names context '" + context.name + "', which has no aggregates in this system.");
       return;
     }
+    if (r.has_key_without_row()) return check_key_without_row(r);
     auto* const a = find(r);
     if (a == nullptr) return;
     const bool seen_before = r.sequence < now_.from;
@@ -129,6 +130,11 @@ class aggregates_check final : public rows_check {
     if (r.version != a.version + r.events.size())
       in_.fault(place_of(r) + " brings " + who + " from version " + std::to_string(a.version) + " to " + std::to_string(r.version) +
                 " with " + std::to_string(r.events.size()) + " events.");
+  }
+
+  void check_key_without_row(const journal_record& r) {
+    if (!now_.has(name_hash{}({r.subject.context, r.subject.id})) || r.sequence < now_.from) return;  // another walk checks it
+    in_.guarded([&] { check_idempotency({in_.system.contexts[r.subject.context].state->make(), {}}, r); });
   }
 
   void check_idempotency(const aggregate& a, const journal_record& r) {

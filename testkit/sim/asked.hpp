@@ -15,7 +15,7 @@ namespace crema::sim {
 /// The first 2xx response.
 struct grant {
   unsigned status = 0;
-  std::string location;                  ///< path of the created resource; empty unless 201
+  std::string location;                  ///< path of the created resource; empty if there is none
   std::optional<std::uint64_t> version;  ///< ETag
   nlohmann::json body;
 };
@@ -43,6 +43,10 @@ struct asked {
   std::string role{}, token{};  ///< no role: it is sent by staff
 
   std::string key() const { return "sim-" + std::to_string(number); }
+  /// Whether its transaction may have only read, and so has stored no key: it got a rule's answer, or it has created nothing.
+  bool may_have_only_read() const {
+    return granted && !granted->version && (granted->status == 200 || (granted->status == 204 && verb == http::method::post));
+  }
   trace_context trace() const;
   /// The HTTP request.
   std::string bytes() const;

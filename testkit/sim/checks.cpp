@@ -205,10 +205,12 @@ void check_shown_feed(const final_state& end, const std::vector<exchange_ptr>& a
 
 void check_effects_once(const final_state& end, violations& found) {
   std::map<std::size_t, std::vector<const journal_record*>> keyed;
+  std::set<std::size_t> committed_without_key;
   std::map<std::pair<std::size_t, std::uint16_t>, std::size_t> made, maybe_made;  // by request and context
   for (const auto& r : end.journal) {
     const auto number = asked::number_of(r.trace.trace_id);
     if (r.idempotency) keyed[number].push_back(&r);
+    if (!r.idempotency && !r.partners.empty() && r.consumed.empty()) committed_without_key.insert(number);
     if (r.causation != 0 || r.is_asked() || r.events.empty() || r.version != r.events.size()) continue;
     // Nodes retry forwarded requests, and each attempt may record its rejection.
     ++(end.of_cluster && may_be_refusal(end, r) ? maybe_made : made)[{number, r.subject.context}];
@@ -216,7 +218,9 @@ void check_effects_once(const final_state& end, violations& found) {
   for (const auto& a : end.requests) {
     const auto uses = keyed[a.number].size();
     found.expect(uses <= 1, "the key of request ", a.number, " was used for ", uses, " records");
-    if (a.keyed && a.granted) {
+    found.expect(!a.keyed || !committed_without_key.contains(a.number), "request ", a.number,
+                 " has committed the steps of its participants without its key");
+    if (a.keyed && a.granted && !a.may_have_only_read()) {
       found.expect(uses == 1, "request ", a.number, " was granted, but no record has its key");
       if (uses == 1)
         found.expect(keyed[a.number].front()->subject.id == number_at_end(subject_of(a)), "request ", a.number, " was answered ",

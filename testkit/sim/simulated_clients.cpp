@@ -100,7 +100,8 @@ asked& simulated_clients::begin(const client_operation& w) {
 void simulated_clients::sign(asked& a, const client_operation& w) const {
   a.role = w.role;
   const auto path = resource_path(w.path);
-  const auto made = std::ranges::find_if(asked_, [&](const asked& other) { return other.granted && other.granted->location == path; });
+  const auto made = std::ranges::find_if(
+      asked_, [&](const asked& other) { return other.granted && other.granted->version && other.granted->location == path; });
   const auto& resource = made == asked_.end() ? w.body : made->granted->body;
   std::vector<std::pair<std::string, std::string>> owned;
   if (resource.contains(w.owner_field)) owned.emplace_back(w.owner_field, parameter_text(resource[w.owner_field]));
@@ -145,7 +146,8 @@ bool simulated_clients::hear(std::int64_t now_ms) {
   else if (r.status < 300)
     take_grant(a, r);
   else
-    found_.expect(!a.granted || !a.keyed, "request ", a.number, " was granted, and is refused under the same key: ", r.status, " ", r.body);
+    found_.expect(!a.granted || !a.keyed || a.may_have_only_read(), "request ", a.number,
+                  " was granted, and is refused under the same key: ", r.status, " ", r.body);
   const bool again = a.keyed && ((is_opening(a) && r.status >= 300) || (r.status >= 500 && random_.one_in(3)));
   p.x.reset();
   if (!again) p.asking.reset();
@@ -194,7 +196,7 @@ void simulated_clients::expect_events(const person& p, const asked& a, const htt
 void simulated_clients::take_grant(asked& a, const http::response& r) {
   grant now{r.status, {}, r.version, r.body.empty() ? json() : json::parse(r.body)};
   if (const auto link = header_of(r, "Location"); !link.empty()) now.location = link.substr(link.find('/', link.find("//") + 2));
-  if (a.granted) {
+  if (a.granted && (!a.may_have_only_read() || !header_of(r, "Idempotency-Replayed").empty())) {
     const bool same = a.granted->location == now.location && a.granted->body == now.body && a.granted->version == now.version;
     found_.expect(!a.keyed || same, "request ", a.number, " was answered ", a.granted->body.dump(), ", and under the same key ", r.body);
     return;
@@ -267,6 +269,7 @@ client_operation simulated_clients::random_read(person& p) {
 
 // A finder query for a created resource, using the values in its response. Empty if the collection has no finder.
 client_operation simulated_clients::search_for(person& p, const asked& made) {
+  if (!made.granted->version) return {};  // the body is a rule's answer, and not the resource
   const auto collection = collection_of(made.granted->location);
   for (const auto& c : system_.contexts) {
     if (!c.resource || c.resource->collection != collection || c.resource->finders.empty()) continue;

@@ -4,6 +4,7 @@
 
 #include <catch2/catch.hpp>
 
+#include <crema/decider.hpp>
 #include "cluster/facade/forwarded.hpp"
 #include "cluster/fitness/fitness_report.hpp"
 #include "cluster/host/host_messages.hpp"
@@ -74,6 +75,21 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   const auto of_parent = encode(forwarded_response{300, 9, false, {{}, {}, false, {}, children}});
   check_hex(of_parent, "02 ac02 09 20 01 0161 ac02");
   CHECK(std::get<forwarded_response>(decode_forwarded(of_parent, {})).answer.children == children);
+}
+
+// No declaration lists it.
+struct total {
+  static constexpr std::string_view type_name = "total";
+  std::int64_t sum = 0;
+  static field_list fields() { return {field<&total::sum>("sum")}; }
+};
+
+TEST_CASE("layout: a forwarded response ends with the answer of its rule") {
+  const auto answer = nothing().answering(total{3})->answer;
+  const auto bytes = encode(forwarded_response{300, 9, false, {.refused = {}, .resource = {}, .answer = answer}});
+  check_hex(bytes.substr(0, 5), "02 ac02 09 40");
+  CHECK(bytes.ends_with(encode_answer(answer)));
+  CHECK(std::get<forwarded_response>(decode_forwarded(bytes, {})).answer.answer.as<total>()->sum == 3);
 }
 
 TEST_CASE("layout: a replica's own metadata has the documented bytes") {

@@ -354,6 +354,41 @@ TEST_CASE("router: idempotency keys are hashed with what they stand for") {
   CHECK(s.run(first).headers.find("Idempotency-Replayed: true") != std::string::npos);
 }
 
+// The response to a request whose command has this result.
+static response response_to(setup& s, const request& r, const command_response& result) {
+  const auto routed = route(s.get(), r);
+  return answered(s.get(), r, std::get<ask_plan>(routed.what), result);
+}
+
+TEST_CASE("router: a rule's answer is the body of a 200 for each method, with a Location only if a POST has left a resource") {
+  setup s;
+  const auto post = s.make(method::post, "/cups", order);
+  command_response result{.refused = {}, .resource = {7, 1, value::of(fake::cup{})}, .answer = value::of(fake::my_cup{"010", 3})};
+  for (const auto& asked : {post, s.make(method::patch, "/cups/7", R"({"status":"OrderCanceled"})"), s.make(method::remove, "/cups/7")}) {
+    const auto r = response_to(s, asked, result);
+    CHECK(r.status == 200);
+    CHECK(r.content_type == content::json);
+    CHECK(r.body == R"({"phoneNumber":"010","qty":3})");
+    CHECK_FALSE(r.version);
+    CHECK(r.headers == (asked.verb == method::post ? "Location: http://h:1/cups/7\r\n" : ""));
+  }
+  result.resource.version = 0;
+  const auto r = response_to(s, post, result);
+  CHECK((r.status == 200 && r.headers.empty()));
+}
+
+TEST_CASE("router: a POST that leaves no resource in the collection and has no answer gets 204, without a Location") {
+  setup s;
+  s.facade.declared.contexts[0].archived = [](const void* state) { return static_cast<const fake::cup*>(state)->qty == 0; };
+  const auto post = s.make(method::post, "/cups", order);
+  const auto present = value::of(fake::cup{"010", 1}), archived = value::of(fake::cup{"010", 0});
+  CHECK(response_to(s, post, {{}, {7, 1, present}}).status == 201);
+  for (const auto& row : {stored_row{7, 0, present}, stored_row{7, 1, archived}}) {
+    const auto r = response_to(s, post, {{}, row});
+    CHECK((r.status == 204 && r.headers.empty() && r.body.empty()));
+  }
+}
+
 TEST_CASE("router: a rejection's kind gives the status") {
   setup s;
   s.facade.how = fake::facade::mode::refuse;

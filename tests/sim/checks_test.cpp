@@ -149,6 +149,16 @@ TEST_CASE("checks: a key that two records use, one that none uses, and a request
   CHECK(says(found, "was sent once, and made 2"));
 }
 
+TEST_CASE("checks: a request that gets an answer needs a record with its key only if its participants have steps") {
+  made_up m;
+  m.ordered_by(1).granted = grant{200, {}, {}, {{"total", 3}}};
+  CHECK(m.look(check_effects_once).empty());
+  m.add({in_order, 1, {}}, 1).partners = {{0, 2}};
+  CHECK(says(m.look(check_effects_once), "without its key"));
+  m.journal.back().idempotency = idempotency_key{};
+  CHECK(m.look(check_effects_once).empty());
+}
+
 TEST_CASE("checks: a message that is completed twice, never, or without being sent is detected") {
   made_up m;
   const auto ref = m.sends(m.order_record(1), {in_payment, 1, {}}).ref;

@@ -168,7 +168,7 @@ class hand {
     commit_item item;
     const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived};
     r.version = a.version + r.events.size();
-    if (!r.events.empty() || r.idempotency) r.previous = a.last;
+    if (r.writes_row()) r.previous = a.last;
     if (!r.events.empty()) {
       auto next = context.state->copy(a.state.data());
       fold(context, next.get(), r.events);
@@ -183,7 +183,7 @@ class hand {
     encode_body(r, item.body, the_types());
     r.sequence = next_;
     next_ += r.width();
-    if (!r.events.empty() || r.idempotency) a.last = r.sequence;
+    if (r.writes_row()) a.last = r.sequence;
     std::uint32_t index = 0;
     for (auto& m : r.messages) {
       m.ref.id = {r.sequence, ++index};

@@ -30,9 +30,10 @@ const stored_message* returning_in(const journal_record& r) noexcept {
   return at == all.end() ? nullptr : &*at;
 }
 
+// A key without a row and without any effect is a copy from an earlier redistribution. The original record has that key, too.
 bool says_nothing(const journal_record& r) noexcept {
   return r.events.empty() && r.messages.empty() && r.consumed.empty() && r.partners.empty() && r.fired.empty() && !r.intent && !r.root &&
-         !r.idempotency && !r.dead_lettered && r.dead_letters_removed.empty() && r.cancelled.empty() && !r.scheduled;
+         !r.writes_row() && !r.dead_lettered && r.dead_letters_removed.empty() && r.cancelled.empty() && !r.scheduled;
 }
 
 // A record consumes a message of its own where the receiver, elsewhere, had it long ago. It has to name the new lane of that message.
@@ -365,6 +366,7 @@ class divided_shards {
       for (auto& m : r.intent->effects) m.ref.where = lane_here(m);
     if (r.dead_lettered) r.dead_lettered->message.ref.where = lane_here(r.dead_lettered->message);
     point_at_own_messages(r);
+    if (r.has_key_without_row()) copy_key(r, home, give);
     give(std::move(r), home);
   }
 
@@ -406,8 +408,15 @@ class divided_shards {
     const auto by_number = shard_of(r.subject, r.subject.id);
     if (r.dead_lettered) return placement_hash(r.dead_lettered->message, by_number);  // it is replayed in its own shard
     if (const auto* const m = returning_in(r); m != nullptr && !r.subject.key.empty()) return home_by_key(*m);
+    if (r.has_key_without_row() && returning_in(r) == nullptr) return shard_of_retry(r);
     if (const auto of_family = family_home(r.subject)) return *of_family;
     return r.correlation == r.subject ? by_number : beside(r.subject, known_home(r.correlation).value_or(by_number));
+  }
+
+  // Of a request that has left no aggregate, if its context has no placement. See copy_key() for the others.
+  shard_id shard_of_retry(const journal_record& r) const {
+    if (!r.subject.key.empty()) return shard_of(r.subject, crema::placement_hash(r.subject.key));
+    return shard_of_key(*r.idempotency, system_.contexts[r.subject.context].microservice.shards(shards_));
   }
 
   // Of an aggregate that has a timer or a call, and no events. Both stay in their sender's shard.
@@ -441,15 +450,32 @@ class divided_shards {
 
   static bool is_dead_creation(const journal_record& r) noexcept { return r.dead_lettered && r.dead_lettered->creates; }
 
-  // Of a request that makes an aggregate which may live anywhere.
+  // Of a request for a new aggregate that may live anywhere.
   void remember_key(const journal_record& r, shard_id home) {
     const auto& context = system_.contexts[r.subject.context];
     const auto& key = r.dead_lettered ? r.dead_lettered->idempotency : r.idempotency;
-    const bool creates = is_dead_creation(r) || (!r.events.empty() && r.version == r.events.size());
+    const bool creates = r.dead_lettered ? r.dead_lettered->creates : r.version == r.events.size();
     if (!key || !creates || context.key_of || (context.placement_hash && !context.parent)) return;
     const std::string bytes(as_bytes(key->key));
     keys_.erase(bytes);  // it may have expired, and was used again
     if (home != shard_of_key(*key, context.microservice.shards(shards_))) keys_.emplace(bytes, home);
+  }
+
+  // In a context with a placement, a field of the command chooses the shard of a retry. Without an event, the journal lacks that field.
+  // So each other shard of the context gets a record with only the key and the answer.
+  void copy_key(const journal_record& r, shard_id home, const record_consumer& give) const {
+    const auto& context = system_.contexts[r.subject.context];
+    if (!context.placement_hash) return;
+    journal_record copy;
+    copy.sequence = r.sequence;
+    copy.at = r.at;
+    copy.subject = copy.correlation = {r.subject.context, r.subject.id, {}};
+    copy.partition = partition_of(copy.subject, partitions_, shards_);
+    copy.idempotency = r.idempotency;
+    copy.answer = r.answer;
+    const auto all = context.microservice.shards(shards_);
+    for (auto shard = all.first; shard < all.end(); ++shard)
+      if (shard != home) give(copy, shard);
   }
 
   void remember(const address& a, shard_id home) {

@@ -89,7 +89,7 @@ void replay::derive(commit_item& item, const journal_record& r) {
   if (context.state == nullptr)
     throw storage_error(storage_errc::corrupt, "record " + std::to_string(r.sequence) + " names a context that this system does not have");
   auto& a = find(context, r.subject.id);
-  if (a.version == 0 && keeps_times_) a.created = r.at;
+  if (a.version == 0 && !r.events.empty() && keeps_times_) a.created = r.at;
   const aggregate_before before{context, r.subject.id, r.subject.key, a.state, a.version, a.archived, a.created};
   if (r.events.empty()) return derive_same_row(item, before);
   auto next = context.state->copy(a.state.data());

@@ -273,6 +273,21 @@ TEST_CASE("log: given an idempotency key, then the answer is kept with it, also 
   CHECK(answer(2) == 2);
 }
 
+TEST_CASE("log: given an idempotency key of an aggregate without events, then the key and the answer are stored, and no state row") {
+  auto disk = make_memory_store();
+  hand h(*disk);
+  auto r = hand::step(cups, 1, {});
+  r.idempotency = key_of(1);
+  r.answer = "bytes of any type";
+  const auto written = h.write(std::move(r));
+  const auto now = disk->read();
+  CHECK(now->count(table::state) == 0);
+  const auto header = decode_row_header(decode_idempotency(now->get(table::idempotency, as_bytes(key_of(1).key)).value()).row_bytes);
+  CHECK((header.version == 0 && header.sequence == written->sequence));
+  CHECK(read_record(*now, written->sequence, the_types())->answer == "bytes of any type");
+  CHECK(h.write(hand::step(cups, 1, {made("010", 1)}))->previous == 0);
+}
+
 TEST_CASE("queries: a page counts from the oldest or the newest and knows the total") {
   const auto disk = five_cups();
   const auto now = disk->read();
