@@ -5,6 +5,7 @@
 #include "actors/runtime/inbox.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/layout/open_records.hpp"
 
 namespace crema::actors {
 
@@ -32,11 +33,11 @@ void backlog_scan::dead_letters(const std::function<bool(std::uint64_t, const st
 
 void backlog_scan::messages(backlog of, const message_visitor& visit) const {
   const auto at = now_.open(storage::table::outbox);
-  for (bool there = at->seek({}); there;) {
+  for (bool there = at->seek({}); there && at->key() < storage::first_open_key;) {
     const auto ref = storage::parse_outbox_key(at->key(), shared_.types);
     const bool has_calls = ref.is_call() && shared_.system.contexts[ref.where.context].service;
     bool wants_lane = filter_.context.value_or(ref.where.context) == ref.where.context && (of != backlog::calls || has_calls);
-    if (wants_lane && !ref.is_open_record() && matches_id(ref.id)) {
+    if (wants_lane && matches_id(ref.id)) {
       auto m = decode_waiting(at->value(), shared_.types);
       m.ref = ref;
       if ((of != backlog::calls || m.call) && matches_waiting(m))

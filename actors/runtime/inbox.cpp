@@ -20,7 +20,6 @@ std::vector<storage::stored_message> inbox::read(const storage::snapshot& s, con
     const auto ref = storage::parse_outbox_key(at->key(), types);
     if (ref.id.sequence > barrier_) break;
     read_up_to_ = at->key();
-    if (ref.is_open_record()) continue;
     found.push_back(decode_waiting(at->value(), types));
     found.back().ref = ref;
   }

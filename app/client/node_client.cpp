@@ -27,6 +27,20 @@ detail::client_port::rows versioned(std::vector<stored_row> found) {
   return all;
 }
 
+// An empty result has no row that could say that it may be stale.
+result<detail::client_port::rows> result_of_read(std::vector<stored_row> found, bool may_be_stale) {
+  if (found.empty() && may_be_stale)
+    return rejection::overloaded("A shard cannot tell yet whether a transaction has committed that this read would show; try again.");
+  auto all = versioned(std::move(found));
+  for (auto& row : all) row.may_be_stale = may_be_stale;
+  return all;
+}
+
+result<detail::client_port::rows> result_of_read(std::optional<stored_row> found, bool may_be_stale) {
+  if (!found && !may_be_stale) return rejection::no_such("resource");
+  return result_of_read(found ? std::vector{std::move(*found)} : std::vector<stored_row>(), may_be_stale);
+}
+
 std::optional<rejection> mistake_in_command(const context_declaration& c, const detail::client_request& r) {
   const auto& type = r.command.type();
   if (std::ranges::count(c.commands, &type, &command_handler::type) == 0)
@@ -178,15 +192,18 @@ void node_client::begin(const node_link::ports& node, const job_ptr& j) {
 
 // A read may wait for the disk or for another node, so it leaves the caller's thread.
 void node_client::await_current_rows(const node_link::ports& node, const job_ptr& j) {
-  const auto go = [weak = weak_from_this(), j](const std::optional<rejection>& why) {
-    const auto self = weak.lock();
-    if (!self) return;
-    if (why) return self->finish(j->number, *why);
-    self->reads_.post([self, j] { self->attempt(&node_client::look_up, j); });
+  const auto go = [weak = weak_from_this(), j](shard_mask pending) {
+    j->may_be_stale = pending.any();
+    if (const auto self = weak.lock()) self->reads_.post([self, j] { self->attempt(&node_client::look_up, j); });
   };
   const auto& to = j->request.to;
-  if (to && !to->key) return go(std::nullopt);  // fetch() waits by itself
-  node.facade.await_linearizable_of(to ? scope_of_key(node.facade.system(), j->collection, *to->key) : query_scope{j->collection}, go);
+  if (to && !to->key) return go({});  // fetch() waits by itself
+  const auto reads = to ? scope_of_key(node.facade.system(), j->collection, *to->key) : query_scope{j->collection};
+  node.facade.await_linearizable_of(reads,
+                                    [weak = weak_from_this(), &facade = node.facade, j, reads, go](const std::optional<rejection>& why) {
+                                      if (!why) return j->request.command ? go({}) : facade.await_committed_steps(reads, {}, go);
+                                      if (const auto self = weak.lock()) self->finish(j->number, *why);
+                                    });
 }
 
 void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
@@ -194,20 +211,21 @@ void node_client::look_up(const node_link::ports& node, const job_ptr& j) {
   if (link_->now_ms() >= j->deadline_ms) return finish(j->number, rejection::overloaded("The deadline passed before the node could read."));
   if (!r.to) {
     auto found = find_all(node.facade, j->collection, r.finder, r.arguments);
-    return found ? finish(j->number, versioned(std::move(*found))) : finish(j->number, found.why());
+    return found ? finish(j->number, result_of_read(std::move(*found), j->may_be_stale)) : finish(j->number, found.why());
   }
   const auto id = r.to->key ? number_of_key(node.facade, j->collection, *r.to->key) : r.to->id;
-  if (!id) return finish(j->number, rejection::no_such("resource"));
+  if (!id) return finish(j->number, result_of_read(std::nullopt, j->may_be_stale));
   r.command ? ask(node, j, id) : fetch(node, j, *id);
 }
 
 void node_client::fetch(const node_link::ports& node, const job_ptr& j, std::uint64_t id) {
-  node.facade.fetch(j->collection, id, [weak = weak_from_this(), number = j->number](result<std::optional<stored_row>> found) {
-    const auto self = weak.lock();
-    if (!self) return;
-    if (!found) return self->finish(number, found.why());
-    *found ? self->finish(number, versioned({std::move(**found)})) : self->finish(number, rejection::no_such("resource"));
-  });
+  node.facade.fetch(j->collection, id,
+                    [weak = weak_from_this(), number = j->number](result<std::optional<stored_row>> found, shard_mask pending) {
+                      const auto self = weak.lock();
+                      if (!self) return;
+                      if (!found) return self->finish(number, found.why());
+                      self->finish(number, result_of_read(std::move(*found), pending.any()));
+                    });
 }
 
 telemetry::span node_client::begin_span(const detail::client_request& r) {

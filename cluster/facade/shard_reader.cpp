@@ -32,15 +32,16 @@ namespace {
 
 // What a node asks of a shard: the first byte of a question. FROZEN: docs/formats/peer-protocol.md has what follows, and the answers.
 enum class question : std::uint8_t {
-  value = 1,    ///< of one key
-  entries = 3,  ///< of a table, from a key on
-  last_entry,   ///< of a table, before a key
-  count,        ///< of a table's entries
-  page,         ///< of a collection or a finder
-  old_numbers,  ///< storage/layout/shard_map.hpp
-  copy,         ///< of all, for a backup: is it made?
-  piece,        ///< of that copy
-  row,          ///< as `value`, if it may be read: see derived_catalog::read_row
+  value = 1,     ///< of one key
+  entries = 3,   ///< of a table, from a key on
+  last_entry,    ///< of a table, before a key
+  count,         ///< of a table's entries
+  page,          ///< of a collection or a finder
+  old_numbers,   ///< storage/layout/shard_map.hpp
+  copy,          ///< of all, for a backup: is it made?
+  piece,         ///< of that copy
+  row,           ///< if it may be read (derived_catalog::read_row), and whether it has an intent
+  open_entries,  ///< storage/layout/open_records.hpp
 };
 
 enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
@@ -90,6 +91,29 @@ std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
   return out;
 }
 
+std::string open_entries_of(const storage::snapshot& now, wire::reader& in) {
+  storage::open_query wanted;
+  if (const auto context = in.varint(); context != 0) wanted.context = static_cast<stored_id>(context - 1);
+  decoder{in}(wanted.number, wanted.verdicts_from);
+  wanted.key = in.rest();
+  std::string out;
+  for (const auto& [sequence, chain] : storage::read_open_entries(now, wanted)) {
+    encoder{out}(sequence, chain.has_value());
+    if (chain) encoder{out}(std::uint64_t{chain->shard}, chain->epoch, chain->number);
+  }
+  return out;
+}
+
+std::vector<storage::open_entry> open_entries_from(std::string_view answer) {
+  std::vector<storage::open_entry> all;
+  for (wire::reader in(answer); !in.done();) {
+    auto& entry = all.emplace_back();
+    entry.sequence = in.varint();
+    if (in.byte() != 0) entry.chain = storage::chain_id{static_cast<shard_id>(in.varint()), in.varint(), in.varint()};
+  }
+  return all;
+}
+
 }  // namespace
 
 // Serves requests from the local replica, once it has all previously acknowledged changes.
@@ -105,7 +129,8 @@ class shard_server {
         env_(*p.env),
         name_(p.seed),
         queries_(replica_.system, replica_.state, p.runtime),
-        directory_(p.directory) {
+        directory_(p.directory),
+        has_other_shards_(p.runtime.place.shards > 1) {
     std::filesystem::remove_all(directory_);  // left by an earlier run
     for (auto& worker : workers_) worker = env_.make_loop(loop_kind::waiting, [this] { return work(); });
   }
@@ -118,7 +143,7 @@ class shard_server {
         [this, what, id = std::move(id), asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
           if (why)
             done(std::move(*why));
-          else if (what == question::value || what == question::row)
+          else if (what == question::value || what == question::row || what == question::open_entries)
             done(answer(asked));
           else
             post([this, id, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
@@ -184,6 +209,7 @@ class shard_server {
           return found ? std::string(1, '\1').append(*found) : std::string();
         });
       case question::row: return row_of(in);
+      case question::open_entries: return queries_.query([&](const storage::snapshot& now) { return open_entries_of(now, in); });
       case question::entries: return queries_.query([&](const storage::snapshot& now) { return entries_of(now, in); });
       case question::last_entry: return queries_.query([&](const storage::snapshot& now) { return last_entry_of(now, in); });
       case question::count: return encode(replica_.state.read()->count(read_table(in)));
@@ -206,7 +232,10 @@ class shard_server {
     return queries_.query([&](const storage::snapshot& now) -> result<std::string> {
       const auto found = queries_.read_row(now, from, id);
       if (!found) return found.why();
-      return *found ? '\1' + **found : std::string();
+      const bool has_intent = has_other_shards_ && !from.view && !storage::read_open_entries(now, {from.id, id}).empty();
+      auto out = encode(has_intent);
+      if (*found) out.append(**found);
+      return out;
     });
   }
 
@@ -293,6 +322,7 @@ class shard_server {
   const std::uint64_t name_;  // of this server: no other one's copy has the same bytes
   const actors::stored_queries queries_;
   const std::filesystem::path directory_;
+  const bool has_other_shards_;  // else it stores no intents
 
   struct lent_copy {
     std::shared_future<void> made;
@@ -528,7 +558,7 @@ class remote_snapshot final : public storage::snapshot {
 };
 
 std::optional<stored_row> row_in(std::string_view answer, const record_type& type, std::uint64_t id) {
-  return answer.empty() ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1), newer_data::skip_fields));
+  return answer.size() <= 1 ? std::nullopt : std::optional(storage::decode_row(type, id, answer.substr(1), newer_data::skip_fields));
 }
 
 // `read` makes a T of an answer, or throws decode_error.
@@ -555,14 +585,26 @@ std::string shard_reader::row_request(collection_ref from, std::uint64_t id) con
 
 void shard_reader::fetch(collection_ref from, std::uint64_t id, row_handler done) {
   if (const auto view = virtual_view::of(parts_.replica.system, from))
-    return fetch(view->source(), id, [view, done = std::move(done)](result<std::optional<stored_row>> found) {
+    return fetch(view->source(), id, [view, done = std::move(done)](result<std::optional<stored_row>> found, shard_mask) {
       if (found) *found = view->select(std::move(*found));
-      done(std::move(found));
+      done(std::move(found), {});
     });
   const auto& type = *resource_of(parts_.replica.system, from).row;
-  calls_->call(row_request(from, id), [&type, id, done = std::move(done)](const result<std::string>& answer) {
-    done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) { return row_in(bytes, type, id); }));
-  });
+  calls_->call(row_request(from, id),
+               [&type, id, shard = parts_.runtime.place.shard, done = std::move(done)](const result<std::string>& answer) {
+                 done(decoded<std::optional<stored_row>>(answer, [&](std::string_view bytes) { return row_in(bytes, type, id); }),
+                      shard_mask().set(shard, answer && answer->starts_with('\1')));
+               });
+}
+
+void shard_reader::fetch_open_entries(const storage::open_query& wanted, bool is_current, open_entries_handler done) {
+  if (is_current && is_here())  // asked twice, as in read()
+    if (auto found = open_entries_in(parts_.replica.state, wanted); is_here()) return done(std::move(found));
+  const std::uint64_t context = wanted.context ? to_number(*wanted.context) + 1U : 0U;
+  calls_->call(encode(question::open_entries, context, wanted.number, wanted.verdicts_from).append(wanted.key),
+               [done = std::move(done)](const result<std::string>& answer) {
+                 done(decoded<std::vector<storage::open_entry>>(answer, open_entries_from));
+               });
 }
 
 std::optional<stored_row> shard_reader::get(collection_ref from, std::uint64_t id) const {

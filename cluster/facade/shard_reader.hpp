@@ -20,6 +20,7 @@
 #include "actors/settings.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/forwarded.hpp"
+#include "cluster/facade/intent_resolver.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/store.hpp"
 
@@ -60,7 +61,10 @@ class shard_reader final : public storage::store {
 
   bool is_here() const { return parts_.replica.is_there(); }
 
+  /// An aggregate that has an intent counts as pending: only the shard router can learn whether its transaction has committed.
   void fetch(collection_ref from, std::uint64_t id, row_handler done);
+  /// As intent_resolver::shard::read.
+  void fetch_open_entries(const storage::open_query& wanted, bool is_current, open_entries_handler done);
 
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const;
   result<page> ask_for(const page_query& wanted) const { return request_page(wanted)(); }

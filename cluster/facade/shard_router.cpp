@@ -11,6 +11,7 @@
 #include "actors/runtime/delivery.hpp"
 #include "cluster/facade/added_page.hpp"
 #include "cluster/facade/command_forwarder.hpp"
+#include "cluster/facade/intent_resolver.hpp"
 #include "cluster/facade/merged_events.hpp"
 #include "cluster/facade/merged_page.hpp"
 #include "cluster/facade/shard_levelling.hpp"
@@ -201,10 +202,35 @@ std::optional<stored_row> shard_router::get(collection_ref from, std::uint64_t i
 }
 
 void shard_router::fetch(collection_ref from, std::uint64_t id, row_handler done) {
-  if (is_starting()) return done(still_starting());
+  if (is_starting()) return done(still_starting(), {});
   const auto all = from.view ? shards_for({from, id}) : shard_range{home_of(from.index, id), 1};
   if (all.count > 1) return fetch_parts(all, from, id, std::move(done));
-  is_down(all.first) ? done(unavailable(all.first)) : shards_[all.first]->fetch(from, id, std::move(done));
+  if (is_down(all.first)) return done(unavailable(all.first), {});
+  auto& home = *shards_[all.first];
+  if (from.view) return home.fetch(from, id, std::move(done));
+  if (!home.may_lag()) return fetch_after_steps(from, id, std::move(done));
+  // The row's shard reports an intent with the row, so a row without one takes a single round trip.
+  home.fetch(from, id, [this, from, id, done = std::move(done)](result<std::optional<stored_row>> row, shard_mask pending) mutable {
+    pending.any() ? fetch_after_steps(from, id, std::move(done)) : done(std::move(row), {});
+  });
+}
+
+void shard_router::fetch_after_steps(collection_ref from, std::uint64_t id, row_handler done) {
+  await_committed_steps({from, id}, {}, [&home = facade_of(from.index, id), from, id, done = std::move(done)](shard_mask pending) {
+    try {
+      home.fetch(from, id, [done, pending](result<std::optional<stored_row>> row, shard_mask) { done(std::move(row), pending); });
+    } catch (const query_rejected& e) { done(e.why(), {}); } catch (const std::exception& e) {
+      done(rejection::internal(e.what()), {});
+    }
+  });
+}
+
+void shard_router::await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> go) {
+  if (parts_.intents == nullptr || !reads.collection || reads.collection->view) return go({});
+  const auto all = shards_for(reads);
+  shard_mask among;
+  for (auto shard = all.first; shard < all.end(); ++shard) among[shard] = !missing[shard];
+  parts_.intents->await_steps({resource_of(system(), *reads.collection).id.id, reads.id.value_or(0), reads.key}, among, std::move(go));
 }
 
 // Asks all shards at once for a view's row. Unless the view adds up, the first that has the row answers, so that no other is needed.
@@ -221,19 +247,20 @@ void shard_router::fetch_parts(shard_range parts, collection_ref from, std::uint
     const auto tell = std::exchange(found->done, nullptr);
     auto row = std::exchange(found->row, std::nullopt);
     lock.unlock();
-    if (tell) why ? tell(std::move(*why)) : tell(std::move(row));
+    if (tell) why ? tell(std::move(*why), {}) : tell(std::move(row), {});
   };
   const auto all = std::make_shared<gathering>(parts.count, answer);
   for (auto shard = parts.first; shard < parts.end(); ++shard)
-    is_down(shard) ? all->add(unavailable(shard)) : shards_[shard]->fetch(from, id, [=, this](result<std::optional<stored_row>> part) {
-      if (!part) return all->add(part.why());
-      const bool is_whole = *part && !adds_up(from);
-      try {
-        const lock_guard lock(found->mutex);
-        if (!is_whole || !found->row) add_part(system().views[from.index], found->row, std::move(*part));
-      } catch (const query_rejected& e) { return all->add(e.why()); }
-      is_whole ? answer(std::nullopt) : all->add(std::nullopt);
-    });
+    is_down(shard) ? all->add(unavailable(shard))
+                   : shards_[shard]->fetch(from, id, [=, this](result<std::optional<stored_row>> part, shard_mask) {
+                       if (!part) return all->add(part.why());
+                       const bool is_whole = *part && !adds_up(from);
+                       try {
+                         const lock_guard lock(found->mutex);
+                         if (!is_whole || !found->row) add_part(system().views[from.index], found->row, std::move(*part));
+                       } catch (const query_rejected& e) { return all->add(e.why()); }
+                       is_whole ? answer(std::nullopt) : all->add(std::nullopt);
+                     });
 }
 
 // Until `shard_map` is loaded, it reads the shards. For a remote shard, that would block the caller's thread.

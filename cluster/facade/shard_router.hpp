@@ -24,6 +24,7 @@
 
 namespace crema::cluster {
 
+class intent_resolver;
 class shard_levelling;
 
 class shard_router final : public system_facade {
@@ -36,6 +37,7 @@ class shard_router final : public system_facade {
     shard_levelling* levelling = nullptr;           ///< null: a shard holds the others' events back until it has a later record
     bool loads_shard_map = false;                   ///< reject requests until `shard_map` is loaded; else only while a shard is remote
     std::function<bool()> has_joined = [] { return true; };  ///< from then on, it is ready while any shard is
+    intent_resolver* intents = nullptr;                      ///< null: reads do not wait for committed steps
   };
   explicit shard_router(parts p) : parts_(std::move(p)), random_(parts_.seed) {}
 
@@ -49,6 +51,7 @@ class shard_router final : public system_facade {
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override { await_linearizable_of({}, std::move(go)); }
   void await_linearizable_of(const query_scope& reads, std::function<void(std::optional<rejection>)> go) override;
   void await_available_shards(const query_scope& reads, std::function<void(result<shard_mask>)> go) override;
+  void await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> go) override;
   bool queries_wait(const query_scope& reads) const noexcept override;
   void fetch(collection_ref from, std::uint64_t id, row_handler done) override;
   std::int64_t lag_ms() const noexcept override;
@@ -94,6 +97,7 @@ class shard_router final : public system_facade {
   void await_shards(shard_range wanted, shard_mask skipped, std::function<void(shard_mask missing, std::optional<rejection> why)> go);
   bool adds_up(collection_ref from) const { return from.view && system().views[from.index].adds_up(); }
   bool is_global(collection_ref from) const { return from.view && system().views[from.index].is_global(); }
+  void fetch_after_steps(collection_ref from, std::uint64_t id, row_handler done);
   void fetch_parts(shard_range parts, collection_ref from, std::uint64_t id, row_handler done);
   std::vector<stored_row> copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const;
   /// Without a finder, a list.

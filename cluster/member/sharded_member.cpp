@@ -52,6 +52,7 @@ sharded_member::sharded_member(const member_dependencies& p)
     : env_(p.env),
       directory_(p.directory),
       lock_(created(directory_)),
+      intents_([this] { return env_->now(); }, std::bind_front(&environment::make_loop, env_, loop_kind::replica)),
       levelling_(env_),
       joining_(env_->make_loop(loop_kind::waiting, [this] { return step_joining(); })) {
   const auto& system = *p.node.system;
@@ -115,10 +116,12 @@ sharded_member::sharded_member(const member_dependencies& p)
     auto& added = shards_.emplace_back(std::move(of_shard));
     levelling_.add({added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host(shard)),
                     [&added] { return added.leading().here; }, std::bind_front(&shard_member::ask_for_watermark, &added)});
+    intents_.add({added.facade(), std::bind_front(&shard_reader::fetch_open_entries, &added.reader())});
   }
   shard_router::parts facade{levelling_.facades(), p.runtime.sort_rows_max, env_->random(), shard_map_.get(), &levelling_};
   facade.loads_shard_map = p.cluster.replicas != 0 || is_split;
   facade.has_joined = [this] { return has_joined_.load(); };
+  facade.intents = &intents_;
   facade_ = std::make_unique<shard_router>(std::move(facade));
 }
 
@@ -138,6 +141,7 @@ void sharded_member::start() {
 
 void sharded_member::stop() {
   levelling_.stop();
+  intents_.stop();
   for (shard_id shard = 0; shard < shards_.size(); ++shard) host(shard).leave();
   for (auto& s : shards_) s.stop();
   joining_->stop();  // it may have waited for a shard

@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "cluster/facade/intent_resolver.hpp"
 #include "cluster/facade/shard_levelling.hpp"
 #include "cluster/facade/shard_router.hpp"
 #include "cluster/member/shard_member.hpp"
@@ -38,6 +39,7 @@ class sharded_member final : public member {
   const storage::directory_lock lock_;  // of all shards' directories; its file names this process
   std::shared_ptr<storage::shared_log> log_;
   std::deque<telemetry::metrics> metrics_;  // by shard
+  intent_resolver intents_;                 // before the shards, which answer its reads
   std::deque<shard_member> shards_;
   std::unique_ptr<storage::shard_map> shard_map_;
   std::unique_ptr<shard_router> facade_;

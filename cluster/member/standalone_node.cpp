@@ -42,6 +42,7 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
     discard_if_damaged_and_unneeded(*log_, p);
     shard_map_.emplace([this](shard_id shard) -> const storage::store& { return store(shard); }, count, *p.node.system);
     levelling_.emplace(env_);
+    intents_.emplace([this] { return env_->now(); }, std::bind_front(&environment::make_loop, env_, loop_kind::replica));
   }
   for (shard_id shard = 0; shard < count; ++shard) {
     auto parts = p.node;
@@ -61,10 +62,15 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
     auto& added = shards_.emplace_back(std::move(data), std::move(parts), runtime);
     if (levelling_)
       levelling_->add({added.node, std::bind_front(&actors::node::subscribe, &added.node), [&added] { return added.pointer_to_actors(); }});
+    if (intents_)
+      intents_->add({added.node, [&added](const storage::open_query& wanted, bool, const open_entries_handler& done) {
+                       done(open_entries_in(*added.store, wanted));
+                     }});
   }
   if (!levelling_) return;
   shard_router::parts router{levelling_->facades(), p.runtime.sort_rows_max, env_->random(), &*shard_map_, &*levelling_};
   router.has_joined = [this] { return has_started(); };
+  router.intents = &*intents_;
   router_.emplace(std::move(router));
 }
 
@@ -93,6 +99,7 @@ bool standalone_node::has_started() const {
 
 void standalone_node::stop() {
   if (levelling_) levelling_->stop();
+  if (intents_) intents_->stop();
   for (auto& s : shards_) s.node.stop();
 }
 

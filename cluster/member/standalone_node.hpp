@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/stored_feed.hpp"
+#include "cluster/facade/intent_resolver.hpp"
 #include "cluster/facade/shard_levelling.hpp"
 #include "cluster/facade/shard_router.hpp"
 #include "cluster/member/member.hpp"
@@ -51,6 +52,7 @@ class standalone_node final : public deployment {
   std::optional<storage::shard_map> shard_map_;
   std::deque<local_shard> shards_;
   std::optional<shard_levelling> levelling_;
+  std::optional<intent_resolver> intents_;
   std::optional<shard_router> router_;
   std::atomic<instant> starting_until_{instant::max()};
 };

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <stdexcept>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -26,10 +27,12 @@ struct query_scope {
   std::optional<collection_ref> collection{};  ///< nothing: any data
   std::optional<std::uint64_t> id{};           ///< of one row in it
   bool is_stream = false;                      ///< their events are read in one order, up to event_port::stream_end()
+  std::string key{};                           ///< of one aggregate in it. Then `id` only selects the shard
 };
 
-/// Receives the row, nullopt if it does not exist, or an error. Called once, on any thread. Must not block or throw.
-using row_handler = std::function<void(result<std::optional<stored_row>>)>;
+/// Receives the row, nullopt if it does not exist, or an error. `pending` has the row's shard if the row may lack a committed step.
+/// Called once, on any thread. Must not block or throw.
+using row_handler = std::function<void(result<std::optional<stored_row>>, shard_mask pending)>;
 
 /// Waits for a page that was requested, or reads it. Call it at most once. Throws query_rejected.
 using pending_page = std::function<result<page>()>;
@@ -83,10 +86,16 @@ class query_port {
     await_linearizable([go = std::move(go)](std::optional<rejection> why) { why ? go(std::move(*why)) : go(shard_mask()); });
   }
 
+  /// Follows one of these three, which has found the `missing` shards unavailable. Calls `go`, on any thread, once the aggregates in
+  /// `reads` show the steps of all transactions that had committed before. `go` receives the shards for which that is not certain in time.
+  virtual void await_committed_steps(const query_scope& /*reads*/, shard_mask /*missing*/, std::function<void(shard_mask pending)> go) {
+    go({});
+  }
+
   /// Whether these queries block on other nodes, and so must not run on an io thread.
   virtual bool queries_wait(const query_scope& /*reads*/) const noexcept { return false; }
-  /// Combines await_linearizable_of() and get() without blocking.
-  virtual void fetch(collection_ref from, std::uint64_t id, row_handler done) { done(get(from, id)); }
+  /// Combines await_linearizable_of(), await_committed_steps() and get() without blocking.
+  virtual void fetch(collection_ref from, std::uint64_t id, row_handler done) { done(get(from, id), {}); }
 
   /// The maximum staleness of queries.
   virtual std::int64_t lag_ms() const noexcept { return 0; }

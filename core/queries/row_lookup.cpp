@@ -35,8 +35,9 @@ bool has_keys(const system_declaration& system, collection_ref c) noexcept {
 }
 
 query_scope scope_of_key(const system_declaration& system, collection_ref c, std::string_view key) {
-  if (c.view || system.contexts[c.index].placement_hash) return {c};
-  return {c, placement_hash(key)};  // a home is in the same shard as that number
+  if (c.view) return {c};
+  if (system.contexts[c.index].placement_hash) return {.collection = c, .key = std::string(key)};
+  return {.collection = c, .id = placement_hash(key), .key = std::string(key)};  // a home is in the same shard as that number
 }
 
 std::optional<std::uint64_t> number_of_key(const query_port& port, collection_ref c, std::string_view key) {

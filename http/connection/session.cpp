@@ -341,10 +341,11 @@ void session::look_up_session(const stored_session& key) {
     at_->shards.empty() ? answer_waiting(render(why, request_)) : look_up_copied_session(key);  // only another shard has a copy
   };
   if (at_->facade.queries_wait(at_->reads_of(key)))
-    return at_->facade.fetch(
-        at_->settings.sessions->rows(), key.id, back_on_loop([this, key, fall_back](const result<std::optional<stored_row>>& row) {
-          row ? take_session(find_session([&] { return at_->settings.sessions->principal_of(*at_, key, *row); })) : fall_back(row.why());
-        }));
+    return at_->facade.fetch(at_->settings.sessions->rows(), key.id,
+                             back_on_loop([this, key, fall_back](const result<std::optional<stored_row>>& row, shard_mask) {
+                               row ? take_session(find_session([&] { return at_->settings.sessions->principal_of(*at_, key, *row); }))
+                                   : fall_back(row.why());
+                             }));
   at_->facade.await_linearizable_of(at_->reads_of(key), back_on_loop([this, key, fall_back](const std::optional<rejection>& why) {
                                       why ? fall_back(*why) : take_session(find_session([&] { return at_->principal_of(key); }));
                                     }));
@@ -402,23 +403,31 @@ void session::await_linearizable() {
   begin_waiting();
   set_deadline_ms(engine_->settings.request_time_limit_ms);
   const auto reads = at_->reads_of(request_);
-  if (at_->fallback_for(request_) != site::fallback::refusal)
-    return at_->facade.await_available_shards(reads, back_on_loop([this](const result<shard_mask>& missing) {
-                                                if (!missing) return refuse_read(missing.why());
-                                                request_.missing_shards = *missing;
-                                                route_reader();
-                                              }));
-  const auto named = at_->item_in(request_);
+  const bool may_be_partial = at_->fallback_for(request_) != site::fallback::refusal;
+  const auto named = may_be_partial ? std::nullopt : at_->item_in(request_);
   if (named && named->is_all && is_reading(request_.verb) && at_->facade.queries_wait(reads)) {
-    auto take_row = back_on_loop([this](result<std::optional<stored_row>> row) {
+    auto take_row = back_on_loop([this](result<std::optional<stored_row>> row, shard_mask pending) {
       if (!row) return refuse_read(row.why());
       request_.fetched.emplace(std::move(*row));
+      request_.pending_shards = pending;
       execute_action(find_route());
     });
     return at_->facade.fetch(named->of, named->id, std::move(take_row));
   }
+  auto go = back_on_loop([this](const result<shard_mask>& missing, shard_mask pending) {
+    if (!missing) return refuse_read(missing.why());
+    request_.missing_shards = *missing;
+    request_.pending_shards = pending;
+    route_reader();
+  });
+  auto await_steps = [&facade = at_->facade, reads, go = std::move(go),
+                      awaits = !at_->shards.empty() && at_->shows_rows(request_)](const result<shard_mask>& missing) {
+    if (!missing || !awaits) return go(missing, shard_mask());
+    facade.await_committed_steps(reads, *missing, [go, missing](shard_mask pending) { go(missing, pending); });
+  };
+  if (may_be_partial) return at_->facade.await_available_shards(reads, std::move(await_steps));
   at_->facade.await_linearizable_of(
-      reads, back_on_loop([this](const std::optional<rejection>& why) { why ? refuse_read(*why) : route_reader(); }));
+      reads, [next = std::move(await_steps)](const std::optional<rejection>& why) { why ? next(*why) : next(shard_mask()); });
 }
 
 void session::refuse_read(const rejection& why) {
@@ -580,6 +589,7 @@ void session::write(response r, framing f) {
   if (f == framing::length) {
     const auto bytes_min = engine_->settings.compress_bytes_min;
     const auto as = coding_for(r, request_, bytes_min);
+    if (request_.pending_shards.any()) request_.if_none_match.clear();  // a row that may lack a step confirms nothing that a cache has
     validate(r, request_, engine_->systems.cache_policy_of(route_) != cache_policy::no_store, as, r.scope);
     if (as != coding::identity && r.body.size() >= bytes_min) return encode(std::move(r), as);  // 304 and 412 have left it
   }
@@ -640,10 +650,12 @@ void session::append_head(const response& r, framing f) {
     lines.append(std::string_view(is_from_copy ? "Crema-Stale-Shards: " : "Crema-Missing-Shards: "));
     lines.append(list_shards(request_.missing_shards)).append("\r\n");
   }
+  const bool is_pending = (r.status == 200 || r.status == 404) && request_.pending_shards.any();
+  if (is_pending) lines.append("Crema-Pending-Shards: ").append(list_shards(request_.pending_shards)).append("\r\n");
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
   lines.flush();
   const bool read = is_reading(request_.verb) && (r.status == 200 || r.status == 304);
-  const auto policy = read && !is_partial ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
+  const auto policy = read && !is_partial && !is_pending ? engine_->systems.cache_policy_of(route_) : cache_policy::no_store;
   if (f == framing::length) append_cache_lines(head_, policy, r.has_immutable_content, engine_->settings.compress_bytes_min > 0);
   engine_->cross_origin.append_lines(head_, request_);
   // HSTS covers all ports of a host, so on localhost it would break a developer's other servers.

@@ -124,15 +124,15 @@ class session : public std::enable_shared_from_this<session> {
       return make();
     } catch (const std::exception& e) { return failed(e); }
   }
-  /// Returns a callback for any thread that runs `then` with its argument on the loop, unless the client was already told that the outcome
+  /// Returns a callback for any thread that runs `then` with its arguments on the loop, unless the client was already told that the outcome
   /// is unknown. It holds the session weakly, since the runtime may keep it longer than this server exists. `then` runs only while the
   /// session is held, so it may capture `this`. Call it after begin_waiting(), which starts the turn that it belongs to.
   template <class Then>
   auto back_on_loop(Then then) {
-    return [weak = weak_from_this(), turn = turn_, then](auto outcome) {
+    return [weak = weak_from_this(), turn = turn_, then](auto... outcome) {
       if (const auto self = weak.lock())
-        self->loop_.hand_over(self->engine_, [weak, turn, then, outcome = std::move(outcome)]() mutable {
-          if (const auto s = weak.lock(); s && s->turn_ == turn && s->phase_ == phase::waiting) then(std::move(outcome));
+        self->loop_.hand_over(self->engine_, [weak, turn, then, ... outcome = std::move(outcome)]() mutable {
+          if (const auto s = weak.lock(); s && s->turn_ == turn && s->phase_ == phase::waiting) then(std::move(outcome)...);
         });
     };
   }

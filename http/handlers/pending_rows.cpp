@@ -113,7 +113,7 @@ class pending_rows::shard_follower : public std::enable_shared_from_this<shard_f
   void read_row(aggregate of) try {
     const collection_ref rows{false, of.first};
     if (!shard_.queries_wait({})) return take_row(of, shard_.get(rows, of.second));
-    shard_.fetch(rows, of.second, [weak = weak_from_this(), of](const result<std::optional<stored_row>>& row) {
+    shard_.fetch(rows, of.second, [weak = weak_from_this(), of](const result<std::optional<stored_row>>& row, shard_mask) {
       if (const auto self = weak.lock()) row ? self->take_row(of, *row) : self->note_failure(row.why().detail);
     });
   } catch (const std::exception& e) { note_failure(e.what()); }

@@ -15,6 +15,7 @@ void request::clear() {
   fetched.reset();
   session_principal.reset();
   missing_shards.reset();
+  pending_shards.reset();
   body.clear();
   all_headers.clear();
   // Otherwise a client could make each field keep the size of a whole header, one request after another.

@@ -69,6 +69,7 @@ struct request {
   /// The row that a GET names, or that there is none, where the session has fetched it from another node.
   std::optional<std::optional<stored_row>> fetched;
   shard_mask missing_shards;  ///< are unavailable: their rows are left out, or read from a copy (site::fallback_for)
+  shard_mask pending_shards;  ///< their rows may lack a committed step (query_port::await_committed_steps)
 
   // For a request that another node forwarded. A session does not change these two.
   bool from_node = false;  ///< that node has admitted the sender

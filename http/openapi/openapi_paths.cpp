@@ -333,13 +333,15 @@ void add_response_header(json& paths, const resource_declaration& r, const char*
     if (v.on == verb::action) add(paths[item + "/" + v.action]["post"]);
 }
 
-// To each operation that reads rows of the collection.
-void add_stale_shards(json& paths, const resource_declaration& r) {
+// To each operation that reads rows of the context's collection.
+void add_headers_of_reads(json& paths, const context_declaration& c) {
   std::vector<std::string> below{"", "/{id}"};
-  for (const auto& f : r.finders)
+  for (const auto& f : c.resource->finders)
     if (!f.is_index) below.push_back("/search/" + f.name);
   for (const auto& path : below) {
-    auto& headers = paths["/" + r.collection + path]["get"]["responses"]["200"]["headers"];
+    auto& headers = paths["/" + c.resource->collection + path]["get"]["responses"]["200"]["headers"];
+    headers["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
+    if (!c.is_reference_data) continue;
     headers["Crema-Stale-Shards"] = header_ref("Crema-Stale-Shards");
     headers.erase("Crema-Missing-Shards");
   }
@@ -481,6 +483,8 @@ void add_events(json& document, const system_declaration& system, const server_s
     events["parameters"] = trace["parameters"] = json::array({parameter_ref("id")});
     events["get"] = stream_operation(name, "The events of a resource in /" + name, 404);
     trace["get"] = conditional({name, "The causal tree of a resource in /" + name, tree, {404}});
+    for (auto* const path : {&events, &trace})
+      (*path)["get"]["responses"]["200"]["headers"]["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
   }
   for (const auto& v : system.views) {
     const auto& name = v.resource.collection;
@@ -735,7 +739,7 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& c : system.contexts)
     if (c.parent) add_response_header(document["paths"], *system.contexts[c.parent->context].resource, "Link");
   for (const auto& c : system.contexts)
-    if (c.is_reference_data) add_stale_shards(document["paths"], *c.resource);
+    if (c.resource) add_headers_of_reads(document["paths"], c);
   for (const auto& v : system.views) add_collection(document, system, v.resource, "A view: read only.");
   add_events(document, system, settings);
   for (const auto& c : system.contexts)

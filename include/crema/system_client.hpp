@@ -59,6 +59,7 @@ struct versioned_row {
   bool is_replayed = false;               ///< it is the stored result for the same idempotency key
   std::vector<child_address> children{};  ///< of a command's result: those that its events create
   value answer{};                         ///< of a command's result: set if its rule ends with answering(); see as<Reply>()
+  bool may_be_stale = false;              ///< of a read: it may lack the step of a committed transaction, as with Crema-Pending-Shards
 };
 
 /// Receives events while it exists. Its end waits for a running handler, and stores the position.

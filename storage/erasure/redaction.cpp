@@ -10,6 +10,7 @@
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
 #include "storage/journal/journal_follower.hpp"
+#include "storage/layout/open_records.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
@@ -103,8 +104,7 @@ class redaction_planner {
     if (after.idempotency) replace_response(after);
     auto body = encode_body(after, types_);
     const bool has_changed = body != encode_body(before, types_);
-    if (has_changed && after.intent && now_.get(table::outbox, outbox_key(after.open_ref(), types_)))
-      plan_.pending.push_back({.ref = after.open_ref()});
+    if (has_changed && after.intent && now_.get(table::outbox, open_key(after, types_))) plan_.pending.push_back({.ref = after.open_ref()});
     if (has_changed && !after.events.empty() && data_.is_only_theirs(before.subject))
       plan_.forgotten[aggregate_of(after.subject)] = after.subject;
     return has_changed || data_.is_own(before) ? body : std::string(raw.body);

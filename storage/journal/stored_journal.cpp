@@ -11,6 +11,7 @@
 #include "core/base/process/assertion.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
+#include "storage/layout/open_records.hpp"
 #include "storage/layout/schedule_marks.hpp"
 #include "storage/write_set.hpp"
 
@@ -227,9 +228,9 @@ address read_address(const snapshot& s, const context_declaration& context, std:
 
 std::vector<std::shared_ptr<journal_record>> read_open_records(const snapshot& s, const type_catalog& types) {
   std::vector<std::shared_ptr<journal_record>> all;
-  for (const auto at = s.open(table::outbox); at->next();) {
-    const auto ref = parse_outbox_key(at->key(), types);
-    if (!ref.is_open_record()) continue;
+  const auto at = s.open(table::outbox);
+  for (bool there = at->seek(first_open_key); there; there = at->next()) {
+    const auto ref = parse_open_key(at->key(), types);
     const auto& r = all.emplace_back(read_record(s, ref.id.sequence, types));
     if (!r || !r->is_open()) refuse(ref.id.sequence, "the outbox names it as an open record");
   }
@@ -321,7 +322,8 @@ class journal_writer::batch {
 
   std::unique_ptr<transaction> finish() {
     if (!block_.empty()) close_block();
-    for (const auto& [ref, entry] : fresh_) put_waiting(ref, entry);
+    for (const auto& [ref, m] : fresh_) put_waiting(ref, *m);
+    for (const auto& [ref, r] : opened_) put_open(*r);
     put_counters();
     visit_changes(own_.view(), [this](const change& c) { sorted_.add(c); });
     sorted_.write_to(*tx_);
@@ -355,10 +357,11 @@ class journal_writer::batch {
     has_records_ = true;
 
     for (const auto& m : r.messages) fresh_[m.ref] = &m;
-    if (r.is_open()) fresh_[r.open_ref()] = nullptr;
+    if (r.is_open()) opened_[r.open_ref()] = &r;
     // Put and consumed within one batch, an entry never touches the disk.
     for (const auto& ref : r.consumed)
-      if (fresh_.erase(ref) == 0) erase(table::outbox, outbox_key(ref, log_.types_));
+      if (ref.is_open_record() ? opened_.erase(ref) == 0 : fresh_.erase(ref) == 0)
+        erase(table::outbox, ref.is_open_record() ? open_key(ref, r.subject.id, log_.types_) : outbox_key(ref, log_.types_));
     for (const auto& timer : r.fired) {
       const auto is_it = [&](const auto& e) { return e.first.id == timer.second; };
       if (erase_if(fresh_, is_it) == 0) erase(table::timers, timer_key(timer.first, timer.second));
@@ -393,15 +396,20 @@ class journal_writer::batch {
     tx_->put(table::journal, key, block_.finish());
   }
 
-  // `m` is null for an open record.
-  void put_waiting(const outbox_ref& ref, const stored_message* m) {
-    const bool is_timer = m != nullptr && m->due_ms > 0;
+  void put_waiting(const outbox_ref& ref, const stored_message& m) {
+    const bool is_timer = m.due_ms > 0;
     append_head(own_, is_timer ? table::timers : table::outbox, false);
-    own_.bytes(is_timer ? timer_key(m->due_ms, ref.id) : outbox_key(ref, log_.types_));
+    own_.bytes(is_timer ? timer_key(m.due_ms, ref.id) : outbox_key(ref, log_.types_));
     own_.delimited([&] {
-      own_.byte(m == nullptr);
-      if (m != nullptr) encode_message(*m, own_, log_.types_);
+      own_.byte(0);
+      encode_message(m, own_, log_.types_);
     });
+  }
+
+  void put_open(const journal_record& r) {
+    append_head(own_, table::outbox, false);
+    own_.bytes(open_key(r, log_.types_));
+    own_.delimited([&] { encode_open_entry(r, own_); });
   }
 
   // Runs before the other writes to `meta`, so that a step's own value wins.
@@ -428,6 +436,7 @@ class journal_writer::batch {
   wire::writer own_;                   // changes that follow from the records
   block_builder& block_ = log_.block_;
   boost::unordered_flat_map<outbox_ref, const stored_message*> fresh_;
+  boost::unordered_flat_map<outbox_ref, const journal_record*> opened_;
   const std::vector<std::uint64_t> counters_before_;
   std::map<collection_id, std::int64_t> rows_added_;
   std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for

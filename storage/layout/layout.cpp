@@ -8,6 +8,7 @@
 #include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/layout/implicit_entry.hpp"
+#include "storage/layout/open_records.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -158,6 +159,7 @@ std::string outbox_key(const outbox_ref& r, const type_catalog& types) {
 std::string timer_key(std::int64_t due_ms, message_id id) { return key_from(static_cast<std::uint64_t>(due_ms), id.sequence, id.index); }
 
 outbox_ref parse_outbox_key(std::string_view key, const type_catalog& types) {
+  if (key >= first_open_key) return parse_open_key(key, types);
   if (key.size() != 16) throw decode_error("an outbox key is not 16 bytes long");
   return {{index_of_context(types, read_big_endian(key.substr(0, 2))), read_big_endian<std::uint16_t>(key.substr(2, 2))},
           {read_big_endian(key.substr(4, 8)), read_big_endian<std::uint32_t>(key.substr(12, 4))}};
@@ -335,6 +337,7 @@ std::string describe_entry(table t, std::string_view key) {
     case table::views: return "the row of view " + number(0, 2) + ", number " + number(2, 8) + in_table;
     case table::index: return "the block whose key has the hash " + to_hex(number_key(checksum(key, 0))) + in_table;
     case table::outbox:
+      if (key >= first_open_key) return "the entry of the open record " + number(std::max<std::size_t>(key.size(), 13) - 12, 8) + in_table;
       return "the entry of record " + number(4, 8) + ", index " + number(12, 4) + ", for context " + number(0, 2) + in_table;
     case table::timers: return "the timer of record " + number(8, 8) + ", index " + number(16, 4) + in_table;
     case table::idempotency: return "the response for the key " + to_hex(key) + in_table;

@@ -14,6 +14,7 @@
 #include "core/encoding/json.hpp"
 #include "core/queries/book_sums.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/layout/open_records.hpp"
 #include "storage/layout/schedule_marks.hpp"
 #include "storage/maintenance/count_line.hpp"
 #include "storage/maintenance/pipeline_stage.hpp"
@@ -99,7 +100,11 @@ bool is_as_recorded(const verify_context& in, const message_id& id, std::string_
   const auto r = read_record(in.now, id.sequence, in.types);
   if (!r) return false;
   wire::reader bytes(entry);
-  if (const auto flag = bytes.byte(); flag != 0) return flag == 1 && bytes.done() && id.index == 0 && r->is_open();
+  if (bytes.byte() != 0) {
+    wire::writer expected;
+    encode_open_entry(*r, expected);
+    return id.index == 0 && r->is_open() && entry == expected.view();
+  }
   std::string stored, recorded;
   encode_message(decode_message(bytes, in.types), stored, in.types);
   if (id.index > 0 && id.index <= r->messages.size()) encode_message(r->messages[id.index - 1], recorded, in.types);
@@ -202,7 +207,10 @@ class log_check {
 
   void compare_outbox() const {
     std::map<std::string, outbox_ref> by_key;
-    for (const auto& ref : outbox_) by_key.emplace(outbox_key(ref, in_.types), ref);
+    for (const auto& ref : outbox_) {
+      const auto open = ref.is_open_record() ? read_record(in_.now, ref.id.sequence, in_.types) : nullptr;
+      by_key.emplace(open ? open_key(*open, in_.types) : outbox_key(ref, in_.types), ref);
+    }
     compare_table(
         in_, table::outbox, by_key, [](const auto& e) { return e.first; },
         [&](const auto& e, std::string_view stored) {

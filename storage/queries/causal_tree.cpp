@@ -10,6 +10,7 @@
 #include "core/encoding/codec.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/layout/open_records.hpp"
 #include "storage/queries/queries.hpp"
 
 namespace crema::storage {
@@ -362,7 +363,7 @@ class shard_reader {
   }
 
   void arrive(causal_step& step, const outbox_ref& ref, const address& to) {
-    if (waits(ref)) {
+    if (ref.is_open_record() ? s_.get(table::outbox, open_key(ref, to.id, all_.types)).has_value() : waits(ref)) {
       step.state = step_state::waiting;
       return;
     }

@@ -85,20 +85,29 @@ exchange_ptr transport::send(std::string_view bytes) {
   } else {
     r.trace = new_trace(id_state_);
   }
-  if (!confirms_reads || !facade_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r))
+  if (!confirms_reads || !facade_.may_lag() || !is_reading(r.verb) || !systems_.find(r.target)->reads_data(r)) {
     route(x);
-  else
-    facade_.await_linearizable_of(systems_.find(r.target)->reads_of(r),
-                                  [this, weak = std::weak_ptr(x)](const std::optional<rejection>& why) {
-                                    const auto waiting = weak.lock();
-                                    if (!waiting || waiting->cut) return;
-                                    waiting->lacked_majority = why.has_value();
-                                    if (why)
-                                      answer(
-                                          *waiting, [&] { return render(*why, waiting->request); }, false);
-                                    else
-                                      route(waiting);
-                                  });
+    return x;
+  }
+  const auto reads = systems_.find(r.target)->reads_of(r);
+  const auto go = [this, weak = std::weak_ptr(x)](shard_mask pending) {
+    const auto waiting = weak.lock();
+    if (!waiting || waiting->cut) return;
+    waiting->request.pending_shards = pending;
+    route(waiting);
+  };
+  facade_.await_linearizable_of(reads, [this, weak = std::weak_ptr(x), reads, go](const std::optional<rejection>& why) {
+    const auto waiting = weak.lock();
+    if (!waiting || waiting->cut) return;
+    waiting->lacked_majority = why.has_value();
+    if (why)
+      answer(
+          *waiting, [&] { return render(*why, waiting->request); }, false);
+    else if (systems_.find(waiting->request.target)->shows_rows(waiting->request))
+      facade_.await_committed_steps(reads, {}, go);
+    else
+      route(waiting);
+  });
   return x;
 }
 

@@ -33,7 +33,6 @@ struct disk {
     storage::encode_message(m, bytes, types);
     put(r, bytes);
   }
-  void put_open_record(std::uint64_t sequence) { put(ref(sequence, 0), "\1"); }
   void put(outbox_ref r, const std::string& bytes) {
     const auto t = store->write();
     t->put(storage::table::outbox, storage::outbox_key(r, types), bytes);
@@ -109,28 +108,6 @@ TEST_CASE("inbox: given too many stashed messages, when they are dropped, then a
   CHECK(d.read(in).empty());
   CHECK(in.state() == inbox::phase::live);
   CHECK(in.classify(ref(5)) == inbox::verdict::now);
-}
-
-TEST_CASE("inbox: given open records on disk, then none is read as a message") {
-  disk d;
-  d.put_open_record(5);
-  d.put_message(ref(6));
-  d.put_open_record(20);
-  d.put_message(ref(21));
-  inbox in(here);
-  in.open();
-  in.barrier_passed(30);
-  CHECK(d.read(in) == list{6, 21});
-}
-
-TEST_CASE("inbox: given nothing but open records, when it reads, then it is live") {
-  disk d;
-  for (std::uint64_t s = 20; s < 30; ++s) d.put_open_record(s);
-  inbox in(here);
-  in.open();
-  in.barrier_passed(40);
-  CHECK(d.read(in, 3).empty());
-  CHECK(in.state() == inbox::phase::live);
 }
 
 TEST_CASE("inbox: given a live one, when it is opened again, then it reads from the beginning") {

@@ -61,6 +61,8 @@ struct three_readers {
       else if (!loses)
         nodes.at(to).reader->receive(name, message);
     };
+    actors::runtime_settings runtime{.sort_rows_max = 10};
+    runtime.place = {0, 2};
     n.reader = std::make_unique<shard_reader>(shard_reader::parts{{system, *n.state, [&n] { return n.has_replica.load(); }, await},
                                                                   time,
                                                                   make_system_environment(),
@@ -68,7 +70,7 @@ struct three_readers {
                                                                   name,
                                                                   [this] { return leader; },
                                                                   send,
-                                                                  {.sort_rows_max = 10},
+                                                                  runtime,
                                                                   directory.path / name,
                                                                   time_limit,
                                                                   [this] { return is_down; },
@@ -91,9 +93,10 @@ struct three_readers {
   /// Fetches a cup. The string receives the result when it arrives.
   std::shared_ptr<std::string> fetch(std::uint64_t id) {
     const auto told = std::make_shared<std::string>("waits");
-    asker().fetch({}, id, [told](const result<std::optional<stored_row>>& row) {
+    asker().fetch({}, id, [told](const result<std::optional<stored_row>>& row, shard_mask pending) {
       CHECK(*told == "waits");
       *told = !row ? std::string(name_of(row.why().kind)) : *row ? "cup " + std::to_string((*row)->id) : "none";
+      if (pending.any()) *told += ", pending";
     });
     return told;
   }
@@ -125,6 +128,44 @@ TEST_CASE("shard reader: a row comes from the leader, or from the local replica"
   t.nodes["asker"].has_replica = true;
   CHECK(*t.fetch(1) == "none");
   CHECK(*t.fetch(2) == "cup 2");
+}
+
+TEST_CASE("shard reader: a row says whether it has an intent, and the open records come from the leader") {
+  three_readers t;
+  const auto put_open = [&](storage::journal_record r) {
+    wire::writer entry;
+    storage::encode_open_entry(r, entry);
+    t.put("leader", table::outbox, storage::open_key(r, t.system.catalog()), std::string(entry.view()));
+  };
+  const auto sequences = [&](const storage::open_query& wanted, const std::optional<storage::chain_id>& chain) {
+    std::vector<std::uint64_t> all;
+    t.asker().fetch_open_entries(wanted, true, [&](const auto& found) {
+      for (const auto& entry : *found)
+        if (entry.chain == chain) all.push_back(entry.sequence);
+    });
+    return all;
+  };
+  const storage::chain_id chain{1, 300, 7};
+  storage::journal_record r;
+  for (const std::uint64_t id : {1U, 3U}) {
+    r.sequence = 10 + id;
+    r.subject.id = id;
+    r.intent = storage::intent{id == 1 ? std::optional(chain) : std::nullopt, {}, {}, {}, {}, {}};
+    put_open(r);
+  }
+  r.intent.reset();
+  r.verdict = chain;
+  for (r.sequence = 20; r.sequence <= 21; ++r.sequence) put_open(r);
+  t.put_cup("leader", 1, 5);
+  t.put_cup("leader", 2, 5);
+
+  CHECK(*t.fetch(1) == "cup 1, pending");
+  CHECK(*t.fetch(2) == "cup 2");
+  CHECK(*t.fetch(3) == "none, pending");
+  using list = std::vector<std::uint64_t>;
+  CHECK(sequences({stored_id_of("cup"), 1}, chain) == list{11});
+  CHECK(sequences({stored_id_of("cup")}, std::nullopt) == list{13});
+  CHECK(sequences({.verdicts_from = 21}, chain) == list{21});
 }
 
 TEST_CASE("shard reader: a lost request is resent, immediately if there is a new leader") {
@@ -300,7 +341,7 @@ TEST_CASE("shard reader: a view is rejected if the remote node is building it or
   const auto refusals = [&] {
     int refused = 0;
     const auto count = [&](const auto& answer) { refused += !answer && answer.why().kind == rejection_kind::building; };
-    t.asker().fetch(view, 1, count);
+    t.asker().fetch(view, 1, [&](const auto& row, shard_mask) { count(row); });
     count(t.asker().ask_for({view, {}}));
     count(t.asker().ask_for({view, {}, &t.system.views[0].resource.finders[0], {std::string_view("ann")}}));
     return refused;

@@ -560,10 +560,11 @@ class liveness_check {
   }
   void read_order(machine& facade, shard_id shard) {
     ++open_reads_;
-    facade.member->facade().fetch(orders_collection_, customers_.at(shard).order, [this, where = place(facade, shard)](const auto& row) {
-      --open_reads_;
-      out_.found.expect(row && *row, "a read ", where, " fails: ", row ? "the order is gone" : row.why().detail);
-    });
+    facade.member->facade().fetch(
+        orders_collection_, customers_.at(shard).order, [this, where = place(facade, shard)](const auto& row, shard_mask) {
+          --open_reads_;
+          out_.found.expect(row && *row, "a read ", where, " fails: ", row ? "the order is gone" : row.why().detail);
+        });
   }
   bool is_over(const order& o) {
     if (!o.x->answer) return o.x->cut;

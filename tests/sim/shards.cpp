@@ -19,6 +19,7 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
+#include "storage/layout/open_records.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/rng.hpp"
 #include "testkit/sim/canary.hpp"
@@ -93,7 +94,7 @@ void lose_verdicts(storage::store& disk) {
   const auto open = storage::read_open_records(*disk.read(), types);
   const auto t = disk.write();
   for (const auto& r : open)
-    if (r->verdict) t->erase(storage::table::outbox, storage::outbox_key(r->open_ref(), types));
+    if (r->verdict) t->erase(storage::table::outbox, storage::open_key(*r, types));
   t->commit();
 }
 

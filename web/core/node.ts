@@ -128,7 +128,7 @@ export const changesWithPendingShards = signal(0);
 
 async function answerOf<T>(path: string, init: RequestInit, reader?: AbortSignal): Promise<T> {
   const answer = await askFor(reader, path, init);
-  if (answer.headers.has("Crema-Pending-Shards")) ++changesWithPendingShards.value;
+  if ((init.method ?? "GET") !== "GET" && answer.headers.has("Crema-Pending-Shards")) ++changesWithPendingShards.value;
   if (answer.status === 204) return undefined as T;
   const data = await answer.json().catch(why => {
     throw init.signal?.aborted ? why : new Problem(0, ""); // the response was cut off

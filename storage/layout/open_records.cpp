@@ -1,0 +1,70 @@
+#include "storage/layout/open_records.hpp"
+
+#include "storage/layout/layout.hpp"
+
+namespace crema::storage {
+
+namespace {
+
+constexpr char intent_mark = first_open_key.front(), verdict_mark = '\x81';  // FROZEN
+constexpr std::size_t verdict_key_bytes = 13, intent_key_bytes = 23;
+
+std::string intents_prefix(stored_id context) { return intent_mark + collection_prefix({false, context}); }
+
+// Each key ends with BE64 sequence, BE16 context and BE16 partition.
+std::uint64_t sequence_in_open_key(std::string_view key) {
+  if (key.size() != (key.starts_with(verdict_mark) ? verdict_key_bytes : intent_key_bytes))
+    throw decode_error("the outbox key of an open record has a wrong length");
+  return tail_number(key.substr(0, key.size() - 4));
+}
+
+std::optional<chain_id> chain_in_open_entry(std::string_view entry) {
+  wire::reader in(entry);
+  if (in.byte() != 1) throw decode_error("expected an open record, but found a message");
+  if (in.done()) return std::nullopt;
+  return chain_id{static_cast<shard_id>(in.varint()), in.varint(), in.varint()};
+}
+
+}  // namespace
+
+std::string open_key(const outbox_ref& ref, std::uint64_t number, const type_catalog& types) {
+  auto key = number == 0 ? std::string(1, verdict_mark) : intents_prefix(types.contexts.at(ref.where.context)).append(number_key(number));
+  return key.append(number_key(ref.id.sequence)).append(lane_prefix(ref.where, types));
+}
+
+std::string open_key(const journal_record& open, const type_catalog& types) {
+  return open_key(open.open_ref(), open.intent ? open.subject.id : 0, types);
+}
+
+outbox_ref parse_open_key(std::string_view key, const type_catalog& types) {
+  const auto sequence = sequence_in_open_key(key), tail = tail_number(key);
+  return {{index_of_context(types, tail >> 16U & 0xFFFFU), static_cast<std::uint16_t>(tail)}, {sequence, 0}};
+}
+
+void encode_open_entry(const journal_record& open, wire::writer& out) {
+  out.byte(1);
+  const auto& chain = open.intent ? open.intent->chain : open.verdict;
+  if (!chain) return;
+  out.varint(chain->shard);
+  out.varint(chain->epoch);
+  out.varint(chain->number);
+}
+
+std::vector<open_entry> read_open_entries(const snapshot& s, const open_query& wanted) {
+  const auto context = wanted.context.value_or(stored_id{});
+  const auto number = wanted.key.empty() ? wanted.number : read_number(s, table::index, unique_key(context, wanted.key)).value_or(0);
+  auto prefix = wanted.context ? intents_prefix(context) : std::string(1, verdict_mark);
+  if (number != 0) prefix += number_key(number);
+  const auto is_wanted = [&](std::string_view key) {
+    return wanted.key.empty() || number != 0 ||
+           !s.get(table::state, row_key({false, context}, tail_number(key.substr(0, prefix.size() + sizeof number))));
+  };
+  std::vector<open_entry> found;
+  const auto at = open_lane(s, prefix);
+  for (bool there = at->seek(wanted.context ? prefix : prefix + number_key(wanted.verdicts_from)); there && at->key().starts_with(prefix);
+       there = at->next())
+    if (is_wanted(at->key())) found.push_back({sequence_in_open_key(at->key()), chain_in_open_entry(at->value())});
+  return found;
+}
+
+}  // namespace crema::storage
