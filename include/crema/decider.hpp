@@ -10,7 +10,8 @@
 //   if (!g.reply<payment_approved>()) return ask<approve_payment>(c);
 //   return record_event<ordered>(c, create_time{g.now});
 //
-// The command and all its asks are one transaction, a chain: their steps are recorded together, or not at all (docs/transactions.md).
+// The command and all its asks are one transaction: their steps are recorded together, or not at all, and what an ask has only read stays
+// true until the transaction ends (docs/transactions.md).
 //
 // A decision may ask several partners concurrently. decide() runs again when all have replied:
 //
@@ -52,7 +53,7 @@ struct reference_row {
   value state;
 };
 
-/// The lookups available to a decision. Their results do not change during the decision.
+/// The lookups available to a decision. rows_of() and has_any() give the same results in all rounds of the decision.
 class lookups {
  public:
   virtual ~lookups() = default;
@@ -73,13 +74,15 @@ struct given {
   crema::principal principal{};  ///< who sent the command, or caused it
 
   /// Returns all reference data aggregates of this type, ordered by number. They include every change that was acknowledged before this
-  /// command arrived, unless the acknowledgement listed this shard as pending (ADR 105).
+  /// command arrived, unless the acknowledgement listed this shard as pending (ADR 105). All rounds of a decision see the same rows. If the
+  /// transaction also changes reference data, the rows are current, and locked until it ends (docs/transactions.md#lookups).
   template <record State>
   std::span<const reference_row> all() const {
     return look_up->rows_of(type_of<State>());
   }
   /// Whether an aggregate of this type exists, in any context. Sees every aggregate that was acknowledged before this command arrived. A
-  /// negative result needs all shards, so the command fails while one is down. Use it only for rare commands.
+  /// negative result locks the collection in all its shards, so it stays true until the transaction ends, and the command fails while one
+  /// of these shards is down. Use it only for rare commands.
   template <record State>
   bool any() const {
     return look_up->has_any(type_of<State>());

@@ -318,8 +318,9 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     return *this;
   }
   /// Lets these commands be handled while other chains have pending steps of them, so that a popular aggregate does not wait for their
-  /// slow partners. You promise that steps which were accepted together are accepted in any order, also if some of them are dropped, and
-  /// that no asker depends on a running total in their replies. Each may be decided again when it commits. See docs/transactions.md.
+  /// slow partners. You promise that these steps commute, that steps which were accepted together are still accepted if some of them are
+  /// dropped, and that no asker depends on a running total in their replies. Each may be decided again when it commits. See
+  /// docs/transactions.md.
   template <record... Command>
   context_builder& overlaps() {
     detail::add_types(self().overlapping, {&type_of<Command>()...});

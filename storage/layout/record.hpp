@@ -135,7 +135,7 @@ struct chain_id {
   friend auto operator<=>(const chain_id&, const chain_id&) = default;
 };
 
-/// A partner's step whose chain has its root in another shard, and has not ended (docs/adr/0001). It is no fact, and no reader sees it.
+/// A partner's step whose chain has its root in another shard, and has not ended (docs/adr/0001). It is no fact: no row shows it.
 struct intent {
   std::optional<chain_id> chain;        ///< nullopt: a restore has found that it committed, and the next start records it
   address root;                         ///< of that chain, without its key
