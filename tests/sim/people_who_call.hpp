@@ -36,7 +36,12 @@ struct line : state<"line", usage> {};
 struct charge : command<"charge", usage> {};
 
 struct connected : event<"Connected", usage> {};
-struct exchange : state<"exchange", usage> {};
+struct connections {
+  std::int64_t connections = 0;
+  static field_list fields() { return {field<&connections::connections>("connections")}; }
+};
+struct exchange : state<"exchange", connections> {};
+inline void evolve(exchange& s, const connected&) { ++s.connections; }
 struct connect : command<"connect", usage> {};
 
 /// What a view has seen of the call whose serial is the row's number. `early`: events that came before their causes.
