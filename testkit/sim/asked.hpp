@@ -18,6 +18,7 @@ struct grant {
   std::string location;                  ///< path of the created resource; empty if there is none
   std::optional<std::uint64_t> version;  ///< ETag
   nlohmann::json body;
+  std::size_t position = 0;  ///< how many grants the clients had received before this one
 };
 
 /// A read did not show an aggregate that the reader knew of. That is right only if the aggregate has changed accordingly.
@@ -40,7 +41,8 @@ struct asked {
   const record_type* command = nullptr;  ///< copied from the operation
   std::string last_problem;              ///< the detail of the last error response
   std::optional<missed_row> missed;
-  std::string role{}, token{};  ///< no role: it is sent by staff
+  std::string role{}, token{};    ///< no role: it is sent by staff
+  std::size_t grants_before = 0;  ///< how many grants the clients had received when it was first sent
 
   std::string key() const { return "sim-" + std::to_string(number); }
   /// Whether its transaction may have only read, and so has stored no key: it got a rule's answer, or it has created nothing.

@@ -21,6 +21,7 @@ constexpr std::array names{
     std::pair{canary::consume_twice, std::string_view("consume-twice")},
     std::pair{canary::decide_on_intent, std::string_view("decide-on-intent")},
     std::pair{canary::show_intent, std::string_view("show-intent")},
+    std::pair{canary::read_old_state, std::string_view("read-old-state")},
     std::pair{canary::deny_what_is_there, std::string_view("deny-what-is-there")},
     std::pair{canary::call_before_commit, std::string_view("call-before-commit")},
     std::pair{canary::change_key, std::string_view("change-key")},
@@ -205,6 +206,17 @@ void leaking_intents::show_in(const std::vector<exchange_ptr>& all) {
       x.answer->body = page.dump();
     }
   }
+}
+
+result<outcome> stale_reads::run_rule(const actors::rule_call& call) {
+  auto& states = states_[{call.context.index, call.inputs.id}];
+  const auto current = states.insert_or_assign(call.version, call.state).first;
+  const auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
+  const bool only_reads = decided && decided->asks.empty() && decided->events.empty() && !decided->has_effects();
+  const auto& [version, state] = *(only_reads && call.inputs.replies.empty() && current != states.begin() ? std::prev(current) : current);
+  auto inputs = call.inputs;
+  inputs.exists = inputs.exists && version > 0;
+  return log_.run_rule({call.context, state, version, call.command, inputs, call.trace});
 }
 
 }  // namespace crema::sim

@@ -22,6 +22,7 @@ enum class canary : std::uint8_t {
   consume_twice,              ///< consumed messages stay in the outbox, and are redelivered after a crash
   decide_on_intent,           ///< a rule gets the state after another chain's step, which is pending or was dropped
   show_intent,                ///< a list shows that state
+  read_old_state,             ///< a command that neither asks nor records is answered from the previous state of its aggregate
   deny_what_is_there,         ///< the store reports some existing index keys as absent
   call_before_commit,         ///< of services: a call is also sent when it is decided
   change_key,                 ///< of services: a repeated request has a new key
@@ -78,6 +79,18 @@ class leaking_intents {
   decision_log& log_;
   std::size_t shown_in_ = 0;                                                  // exchanges
   std::map<std::pair<std::uint16_t, std::uint64_t>, asked_step> last_steps_;  // by context and number
+};
+
+/// The canary read_old_state. The log outlives it.
+class stale_reads {
+ public:
+  explicit stale_reads(decision_log& log) : log_(log) {}
+  /// For runtime_settings::run_rule.
+  result<outcome> run_rule(const actors::rule_call& call);
+
+ private:
+  decision_log& log_;
+  std::map<std::pair<std::uint16_t, std::uint64_t>, std::map<std::uint64_t, value>> states_;  // by context and number, then by version
 };
 
 /// Breaks the system's own rules, where the canary is one of those.

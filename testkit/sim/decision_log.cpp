@@ -58,8 +58,8 @@ result<outcome> decision_log::run_rule(const actors::rule_call& call) {
   g.look_up = &logging;
   auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), g);
   // The runtime discards a decision whose lookups were not current.
-  if (const auto& read = dynamic_cast<const actors::reference_data::reading&>(*call.inputs.look_up); read.needs() || read.failure())
-    return decided;
+  const auto* const read = dynamic_cast<const actors::reference_data::reading*>(call.inputs.look_up);
+  if (read != nullptr && (read->needs() || read->failure())) return decided;
   by_trace_[call.trace.trace_id].push_back({call.context.index,
                                             call.trace.span_id,
                                             call.state,

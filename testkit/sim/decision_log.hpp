@@ -17,6 +17,8 @@ struct logged_decision {
     std::map<const record_type*, std::vector<reference_row>> rows;
     std::map<const record_type*, bool> has_any;
     std::vector<std::string> tokens;
+
+    bool empty() const noexcept { return rows.empty() && has_any.empty() && tokens.empty(); }
   };
 
   std::uint16_t context = 0;
@@ -29,6 +31,8 @@ struct logged_decision {
   lookup_results looked_up;
   result<outcome> decided;
 
+  /// Whether it is a last round that succeeds without an event, a timer or a call.
+  bool only_reads() const noexcept { return decided && decided->asks.empty() && decided->events.empty() && !decided->has_effects(); }
   /// Runs the rule again with the same time and lookups. Propagates what it throws.
   result<outcome> repeat(const system_declaration& system, const system_settings& settings, const value& on_state, bool exists,
                          const std::vector<value>& with_replies) const;

@@ -2,235 +2,318 @@
 
 #include <algorithm>
 #include <bit>
-#include <deque>
 #include <map>
 #include <set>
+#include <span>
 #include <stdexcept>
 #include <utility>
 
 #include <crema/testing/expect.hpp>
 #include "actors/supervision/services.hpp"
-#include "storage/layout/layout.hpp"
+#include "testkit/sim/conflicts.hpp"
 
 namespace crema::sim {
 
 namespace {
 
-bool is_same_or_both_empty(const value& a, const value& b) { return a ? testing::same(a, b) : !b; }
-
-bool are_same_events(const std::vector<value>& a, const std::vector<value>& b) { return std::ranges::equal(a, b, is_same_or_both_empty); }
-
 value answer_of(const outcome& o) { return o.answer || o.events.empty() ? o.answer : o.events.front(); }
 
-std::string listed(const std::vector<value>& all) {
-  std::string text;
-  for (const auto& v : all) text += (text.empty() ? "" : ", ") + (v ? testing::to_string(v) : "nothing");
-  return text.empty() ? "nothing" : text;
+// What a part of a transaction has decided and read.
+struct observation {
+  std::set<precedence> order;
+  std::set<const logged_decision*> last_rounds;  // all in one trace, so in the order of the log
+
+  void add(observation other) {
+    order.merge(other.order);
+    last_rounds.merge(other.last_rounds);
+  }
+  void keep_common(const observation& other) {
+    std::erase_if(order, [&](const precedence& p) { return !other.order.contains(p); });
+    // A last round may be decided several times, so it is known by its span.
+    std::erase_if(last_rounds,
+                  [&](const logged_decision* d) { return std::ranges::count(other.last_rounds, d->span, &logged_decision::span) == 0; });
+  }
+};
+
+struct replayed_transaction {
+  std::span<const logged_decision> trace;
+  std::span<const committed_step* const> steps;
+  const logged_decision* coordinator = nullptr;  // its last round
+  const asked* request = nullptr;                // null: a message has begun it
+  observation observed = {};
+};
+
+// A round is decided several times if it waits. Only the last of these decisions has sent its asks.
+decision_rounds rounds_of(const logged_decision& last, std::span<const logged_decision> trace) {
+  decision_rounds rounds{&last};
+  for (const auto* d = &last; d != trace.data() && !rounds.front()->replies.empty();) {
+    --d;
+    if (d->span == last.span && d->context == last.context && d->inputs.id == last.inputs.id && d->decided && !d->decided->asks.empty() &&
+        d->replies.size() + d->decided->asks.size() == rounds.front()->replies.size())
+      rounds.insert(rounds.begin(), d);
+  }
+  return rounds;
 }
 
 class serial_replay {
  public:
-  serial_replay(const final_state& end, const decision_log& decisions, violations& found) : end_(end), log_(decisions), found_(found) {
-    for (const auto& r : end.journal)
-      if (!r.intent && (!r.events.empty() || r.is_asked() || !r.partners.empty())) add_step(r);
-  }
+  serial_replay(const final_state& end, const decision_log& decisions, violations& found)
+      : end_(end), log_(decisions), found_(found), history_(end, decisions, found) {}
 
   void check() {
-    check_acyclic();
-    for (const auto& [root, steps] : chains_) replay_chain(root, steps);
+    if (!history_.is_complete()) return;
+    check_commutative(history_, found_);
+    for (const auto& steps : history_.transactions()) transactions_.push_back({log_.of_trace(steps.front()->record.trace), steps});
+    for (transaction_index t = 0; t < transactions_.size(); ++t) replay_transaction(t);
+    for (const auto& a : end_.requests) add_request(a);
+    check_order();
     if (end_.is_restored) return;  // the states that a restore has lost were committed, too
     for (const auto& a : end_.requests) check_refusal(a);
   }
 
  private:
-  using aggregate_id = std::pair<std::uint16_t, std::uint64_t>;
-  using chain_root = storage::record_ref;
-
-  struct committed_step {
-    const storage::journal_record& record;
-    chain_root chain;
-    const logged_decision* last = nullptr;  // the decision that it has recorded
-    value before;
-    bool existed = false, may_overlap = false;
-    bool is_replayed = false, has_asker = false;
-    value answer = {};  // in the replay
-  };
-  struct aggregate_history {
-    std::map<std::uint64_t, value> states;  // by version
-    std::vector<const committed_step*> steps;
+  struct replayed_step {
+    bool is_replayed = false;
+    value answer;
+    const ask_request* asked_by = nullptr;
   };
 
-  value folded(std::uint16_t context, const value& state, const std::vector<value>& events) const {
-    const auto& c = end_.system.contexts[context];
-    auto next = c.state->copy(state.data());
-    storage::fold(c, next.get(), events);
-    return {*c.state, std::move(next)};
+  std::string step_name(const committed_step& s) const {
+    return history_.name_of(s.record.subject.context, s.record.subject.id) + " in record " + std::to_string(s.record.sequence);
+  }
+  std::string decision_name(const logged_decision& d) const {
+    return testing::to_string(d.command) + " at " + history_.name_of(d.context, d.inputs.id);
   }
 
-  aggregate_history& history_of(const aggregate_id& who) {
-    auto& h = aggregates_[who];
-    if (h.states.empty()) h.states[0] = value::defaults_of(*end_.system.contexts[who.first].state);
-    return h;
+  void replay_transaction(transaction_index t) {
+    const auto steps = transactions_[t].steps;
+    const auto coordinator = std::ranges::find_if(steps, [](const committed_step* s) { return !s->record.is_asked(); });
+    transactions_[t].coordinator = &(coordinator == steps.end() ? steps.front() : *coordinator)->decision;
+    for (const auto* const s : steps) replay(t, *s);
+    if (coordinator == steps.end())
+      return found_.add(step_name(*steps.front()), " is a step of a transaction whose coordinator has no record");
+    for (const auto* const s : steps)
+      found_.expect(s == *coordinator || replayed_[s].asked_by != nullptr, step_name(*s),
+                    " is a step that its transaction does not ask for, or not as often");
+    const auto& record = (*coordinator)->record;
+    if (const auto cause = history_.cause_of(record)) graph_.add({*cause, t, precedence::reason::caused});
+    if (record.causation == 0 && record.consumed.empty()) coordinators_by_trace_[record.trace.trace_id].emplace_back(t, *coordinator);
   }
 
-  std::string step_name(const storage::journal_record& r) const {
-    return end_.system.contexts[r.subject.context].name + "/" + std::to_string(r.subject.id) + " in record " + std::to_string(r.sequence);
-  }
-
-  static bool belongs_to(const logged_decision& d, const storage::journal_record& r) {
-    return d.span == r.trace.span_id && d.context == r.subject.context && d.inputs.id == r.subject.id;
-  }
-
-  // A step is decided several times if it waits or overlaps.
-  const logged_decision* last_decision(const storage::journal_record& r) const {
-    const logged_decision* last = nullptr;
-    for (const auto& d : log_.of_trace(r.trace))
-      if (belongs_to(d, r) && d.decided && are_same_events(d.decided->asks.empty() ? d.decided->events : d.decided->if_rejected, r.events))
-        last = &d;
-    return last;
-  }
-
-  void add_step(const storage::journal_record& r) {
-    const auto& context = end_.system.contexts[r.subject.context];
-    auto& h = history_of({r.subject.context, r.subject.id});
-    const auto version = h.states.rbegin()->first;
-    const auto before = h.states.rbegin()->second;
-    h.states[version + r.events.size()] = folded(r.subject.context, before, r.events);
-    const auto* const last = last_decision(r);
-    if (last == nullptr) return found_.add("no rule has decided the events of ", step_name(r));
-    const bool existed = version > 0 && !(context.archived && context.archived(before.data()));
-    const bool may_overlap = last->replies.empty() && context.may_overlap(last->command.type());
-    steps_.push_back({r, r.root.value_or(chain_root{r.shard, r.sequence}), last, before, existed, may_overlap});
-    h.steps.push_back(&steps_.back());
-    chains_[steps_.back().chain].push_back(&steps_.back());
-  }
-
-  // Takes away the chains that follow no other one, until none or a cycle is left.
-  void check_acyclic() const {
-    std::map<chain_root, std::set<chain_root>> followers;
-    std::map<chain_root, std::size_t> predecessors;
-    const auto order = [&](const committed_step* first, const committed_step* then) {
-      if (first != nullptr && first->chain != then->chain && followers[first->chain].insert(then->chain).second)
-        ++predecessors[then->chain];
-    };
-    for (const auto& [who, h] : aggregates_) {
-      const committed_step* exclusive = nullptr;
-      std::vector<const committed_step*> overlapping;  // since that one
-      for (const auto* const s : h.steps) {
-        order(exclusive, s);
-        if (s->may_overlap) {
-          overlapping.push_back(s);
-          continue;
-        }
-        for (const auto* const earlier : std::exchange(overlapping, {})) order(earlier, s);
-        exclusive = s;
-      }
-    }
-    std::vector<chain_root> ready;
-    for (const auto& [root, steps] : chains_)
-      if (!predecessors.contains(root)) ready.push_back(root);
-    for (std::size_t i = 0; i < ready.size(); ++i)
-      for (const auto& next : followers[ready[i]])
-        if (--predecessors[next] == 0) ready.push_back(next);
-    const auto left = std::ranges::find_if(predecessors, [](const auto& p) { return p.second > 0; });
-    if (left != predecessors.end())
-      found_.add("the chains have no serial order: their steps form a cycle at or before the chain of ",
-                 step_name(chains_.at(left->first).front()->record));
-  }
-
-  void replay_chain(const chain_root& root, const std::vector<committed_step*>& steps) {
-    for (auto* const s : steps) replay(*s);
-    const auto is_root = [](const committed_step* s) { return !s->record.is_asked(); };
-    if (std::ranges::none_of(steps, is_root))
-      return found_.add(step_name(steps.front()->record), " is a step of a chain whose root has no record ", root.sequence);
-    for (const auto* const s : steps) {
-      const auto is_asker = [&](const committed_step* other) { return span_of(other->record) == s->record.asker_span; };
-      // An asker that has recorded nothing is not replayed.
-      found_.expect(s->has_asker || std::ranges::none_of(steps, is_asker), step_name(s->record),
-                    " is a step that its chain does not ask for, or not as often");
-    }
-  }
-
-  static std::uint64_t span_of(const storage::journal_record& r) { return std::bit_cast<std::uint64_t>(r.trace.span_id); }
-
-  void replay(committed_step& s) try {
-    if (std::exchange(s.is_replayed, true)) return;
-    s.answer = answer_of(*s.last->decided);
+  void replay(transaction_index t, const committed_step& s) try {
+    auto& replayed = replayed_[&s];
+    if (std::exchange(replayed.is_replayed, true)) return;
+    replayed.answer = answer_of(*s.decision.decided);
+    auto& observed = transactions_[t].observed;
+    if (s.only_reads()) return observed.add(observe_read(t, s.decision));
+    // The transaction of a rejection has aborted. Its participants' steps are dropped, and its reads were not held until this record.
+    if (!s.records_rejection()) observed.last_rounds.insert(&s.decision);
+    const auto rounds = rounds_of(s.decision, transactions_[t].trace);
     std::vector<value> replies;
-    for (;;) {
-      const auto* const round = round_of(s, replies.size());
-      if (round == nullptr) throw std::runtime_error("it asks for other steps");
-      const auto o = round->repeat(end_.system, end_.settings, s.before, s.existed, replies);
+    for (std::size_t i = 0; i < rounds.size(); ++i) {
+      const auto o = history_.decide_again(*rounds[i], s.before, replies);
       if (!o) throw std::runtime_error("it is refused as " + testing::to_string(o.why()));
-      if (round == s.last) {
+      if (i + 1 == rounds.size()) {
         const auto& events = o->asks.empty() ? o->events : o->if_rejected;
         if (!are_same_events(events, s.record.events)) throw std::runtime_error("it records " + listed(events));
-        s.answer = answer_of(*o);
-        return;
-      }
-      const auto is_same_ask = [](const ask_request& a, const ask_request& b) {
-        return a.to == b.to && testing::same(a.command, b.command);
-      };
-      if (o->asks.empty() || !round->decided || !std::ranges::equal(o->asks, round->decided->asks, is_same_ask))
+        replayed.answer = answer_of(*o);
+      } else if (!are_same_asks(o->asks, rounds[i]->decided->asks)) {
         throw std::runtime_error("it asks for other steps");
-      for (const auto& ask : o->asks) replies.push_back(reply_to(s, ask, s.last->replies.at(replies.size())));
+      } else if (s.records_rejection()) {
+        replies = rounds[i + 1]->replies;
+      } else {
+        for (const auto& ask : rounds[i]->decided->asks)
+          replies.push_back(reply_to(t, *rounds[i], *rounds[i + 1], ask, rounds[i + 1]->replies.at(replies.size()), observed));
+      }
     }
   } catch (const std::exception& e) {
-    found_.add(step_name(s.record), " has ", listed(s.record.events), " for ", testing::to_string(s.last->command),
-               ", but when the chains are replayed one after the other, ", e.what());
+    found_.add(step_name(s), " has ", listed(s.record.events), " for ", testing::to_string(s.decision.command),
+               ", but when the transactions are replayed one after the other, ", e.what());
   }
 
-  // The decision of the step that had this many replies.
-  const logged_decision* round_of(const committed_step& s, std::size_t replies) const {
-    for (const auto* d = s.last + 1; d != log_.of_trace(s.record.trace).data();)
-      if (--d; belongs_to(*d, s.record) && d->replies.size() == replies) return d;
-    return nullptr;
-  }
-
-  // `got`: the reply in the run. It may have another running total if the partner's step has overlapped.
-  value reply_to(const committed_step& asker, const ask_request& ask, const value& got) {
-    committed_step* partner = nullptr;
-    for (auto* const s : chains_.at(asker.chain)) {
-      if (s->has_asker || s->record.asker_span != span_of(asker.record) || !testing::same(s->last->command, ask.command) ||
-          ask.to.value_or(s->record.subject.id) != s->record.subject.id)
+  // Returns the reply in the replay. `got` is the reply in the run, which may have another running total if the step has overlapped.
+  value reply_to(transaction_index t, const logged_decision& asking, const logged_decision& next_round, const ask_request& ask,
+                 const value& got, observation& observed) {
+    replayed_step* participant = nullptr;
+    for (const auto* const s : transactions_[t].steps) {
+      auto& replayed = replayed_[s];
+      if (replayed.asked_by == &ask) return replayed.answer;
+      if (replayed.asked_by != nullptr || s->record.asker_span != std::bit_cast<std::uint64_t>(asking.span) ||
+          !testing::same(s->decision.command, ask.command) || ask.to.value_or(s->record.subject.id) != s->record.subject.id)
         continue;
-      replay(*s);
-      if (partner == nullptr && s->may_overlap) partner = s;
-      if (!is_same_or_both_empty(s->answer, got)) continue;
-      partner = s;
+      replay(t, *s);
+      if (participant == nullptr && s->may_overlap) participant = &replayed;
+      if (!is_same_or_both_empty(replayed.answer, got)) continue;
+      participant = &replayed;
       break;
     }
-    if (partner != nullptr) {
-      partner->has_asker = true;
-      return partner->answer;
+    if (participant != nullptr) {
+      participant->asked_by = &ask;
+      return participant->answer;
     }
-    const auto& trace = log_.of_trace(asker.record.trace);
-    const auto has_only_read = [&](const logged_decision& d) {
-      return d.decided && d.decided->asks.empty() && d.decided->events.empty() && !d.decided->has_effects() &&
-             testing::same(d.command, ask.command) && is_same_or_both_empty(d.decided->answer, got) && rests_on_committed(d, trace);
-    };
-    if (std::ranges::none_of(trace, has_only_read))
+    // The log does not say whose ask a decision answers, but a read lies between the two rounds of its asker.
+    auto read = observe_any_read(t, {&asking + 1, &next_round}, [&](const logged_decision& d) {
+      const bool has_key = end_.system.contexts[d.context].key_of != nullptr;
+      return testing::same(d.command, ask.command) && (has_key || d.inputs.id == ask.to.value_or(asking.inputs.id)) &&
+             is_same_or_both_empty(d.decided->answer, got);
+    });
+    if (!read)
       throw std::runtime_error("no step and no committed state answers its " + testing::to_string(ask.command) + " with " + listed({got}));
+    observed.add(std::move(*read));
     return got;
   }
 
+  // Throws std::runtime_error if the decision, or one of its asks, does not fit the committed history.
+  observation observe_read(transaction_index t, const logged_decision& last) {
+    const auto rounds = rounds_of(last, transactions_[t].trace);
+    auto order = order_read(history_, t, rounds);
+    if (!order) throw std::runtime_error("no committed state gives that decision");
+    observation observed{std::move(*order), {&last}};
+    for (std::size_t i = 0; i + 1 < rounds.size(); ++i)
+      for (auto position = rounds[i]->replies.size(); const auto& ask : rounds[i]->decided->asks)
+        reply_to(t, *rounds[i], *rounds[i + 1], ask, last.replies.at(position++), observed);
+    return observed;
+  }
+
+  // Several decisions may be the read, for example those of an aborted attempt. Returns what they have in common; nullopt if none fits.
+  template <class Predicate>
+  std::optional<observation> observe_any_read(transaction_index t, std::span<const logged_decision> among, const Predicate& may_be_it) {
+    std::optional<observation> common;
+    for (const auto& d : among) {
+      if (!d.only_reads() || !may_be_it(d)) continue;
+      try {
+        auto observed = observe_read(t, d);
+        if (common) observed.keep_common(*common);
+        common = std::move(observed);
+      } catch (const std::runtime_error&) { continue; }  // it has depended on a step that was dropped
+    }
+    return common;
+  }
+
+  // A request can have several transactions, because clients and nodes retry it. At most one of them has produced the response.
+  void add_request(const asked& a) {
+    std::vector<transaction_index> accepted, with_key;
+    std::size_t with_changes = 0;
+    for (const auto& [t, coordinator] : coordinators_by_trace_[a.trace().trace_id]) {
+      transactions_[t].request = &a;
+      graph_.add_request(t, a.grants_before);
+      if (coordinator->records_rejection()) continue;
+      accepted.push_back(t);
+      if (coordinator->record.idempotency) with_key.push_back(t);
+      if (!std::ranges::all_of(transactions_[t].steps, &committed_step::only_reads)) ++with_changes;
+    }
+    found_.expect(!a.keyed || with_changes <= 1, "request ", a.number, " has an Idempotency-Key, but took effect ", with_changes, " times");
+    const auto& trace = log_.of_trace(a.trace());
+    if (!a.granted || trace.empty()) return;
+    const auto is_coordinator = [&](const logged_decision& d) { return testing::same(d.command, trace.front().command); };
+    const auto is_unrecorded_read = [&](const logged_decision& d) {
+      return d.only_reads() && is_coordinator(d) && d.span != transactions_[accepted.front()].coordinator->span;
+    };
+    if (with_key.size() == 1) return graph_.add_response(with_key.front(), a.granted->position);
+    if (accepted.size() == 1 && std::ranges::none_of(trace, is_unrecorded_read)) graph_.add_response(accepted.front(), a.granted->position);
+    if (!accepted.empty()) return;
+
+    const auto read = std::ranges::find_if(trace, [&](const logged_decision& d) { return d.only_reads() && is_coordinator(d); });
+    if (read == trace.end()) return;  // check_acknowledged() reports a lost record
+    const auto t = transactions_.size();
+    transactions_.push_back({trace, {}, &*read, &a});
+    auto observed = observe_any_read(t, trace, is_coordinator);
+    if (!observed) return found_.add(transaction_name(t), " has only read, but no committed states give its answers");
+    transactions_[t].observed = std::move(*observed);
+    graph_.add_request(t, a.grants_before);
+    graph_.add_response(t, a.granted->position);
+  }
+
+  void check_order() {
+    std::vector<decision_rounds> all_rounds;
+    for (const auto& t : transactions_) {
+      for (const auto& p : t.observed.order) graph_.add(p);
+      auto& own = all_rounds.emplace_back();
+      for (const auto* const last : t.observed.last_rounds) {
+        const auto rounds = rounds_of(*last, t.trace);
+        check_stable_lookups(rounds);
+        own.insert(own.end(), rounds.begin(), rounds.end());
+      }
+    }
+    order_changes(history_, graph_);
+    order_lookups(history_, end_.system, all_rounds, graph_);
+    if (const auto cycle = graph_.shortest_cycle(transactions_.size()); !cycle.empty()) found_.add(describe(cycle));
+  }
+
+  void check_stable_lookups(const decision_rounds& rounds) const {
+    const auto is_same_row = [](const reference_row& a, const reference_row& b) { return a.id == b.id && testing::same(a.state, b.state); };
+    std::map<const record_type*, const std::vector<reference_row>*> first_rows;
+    std::map<const record_type*, bool> first_any;
+    std::set<std::string_view> unstable;
+    for (const auto* const round : rounds) {
+      for (const auto& [type, rows] : round->looked_up.rows)
+        if (const auto [first, is_new] = first_rows.try_emplace(type, &rows);
+            !is_new && !std::ranges::equal(*first->second, rows, is_same_row))
+          unstable.insert(type->name);
+      for (const auto& [type, any] : round->looked_up.has_any)
+        if (first_any.try_emplace(type, any).first->second != any) unstable.insert(type->name);
+    }
+    for (const auto name : unstable)
+      found_.add("a lookup is not stable: ", decision_name(*rounds.back()), " looked up '", name,
+                 "' before and after its asks, and got different results");
+  }
+
+  std::string transaction_name(transaction_index t) const {
+    const auto* const request = transactions_[t].request;
+    return decision_name(*transactions_[t].coordinator) + (request != nullptr ? " (request " + std::to_string(request->number) + ")" : "");
+  }
+
+  std::string describe(const std::vector<precedence>& cycle) const {
+    std::string text = "the transactions have no serial order, because each of these must precede the next:";
+    for (std::size_t i = 0; i < cycle.size(); ++i) text += "\n    T" + std::to_string(i + 1) + " is " + transaction_name(cycle[i].first);
+    for (std::size_t i = 0; i < cycle.size(); ++i) {
+      const auto first = "T" + std::to_string(i + 1), then = "T" + std::to_string((i + 1) % cycle.size() + 1);
+      text.append("\n    ").append(first).append(" precedes ").append(then).append(": ").append(describe(cycle[i], first, then));
+    }
+    return text;
+  }
+
+  std::string describe(const precedence& p, const std::string& first, const std::string& then) const {
+    const auto change = [&] {
+      std::vector<value> events;
+      for (const auto* const s : p.change->steps) events.insert(events.end(), s->record.events.begin(), s->record.events.end());
+      const auto& subject = p.change->steps.front()->record.subject;
+      return (events.empty() ? "a timer or call" : listed(events)) + " at " + history_.name_of(subject.context, subject.id);
+    };
+    const auto read = [&] { return " read " + decision_name(*p.read) + " with the answer " + listed({p.read->decided->answer}); };
+    const auto context = [&] { return "'" + end_.system.contexts[p.change->steps.front()->record.subject.context].name + "'"; };
+    switch (p.why) {
+      case precedence::reason::changed_first: return first + " recorded " + change() + " before " + then + " changed that aggregate";
+      case precedence::reason::read_saw: return then + read() + ", after " + first + " recorded " + change();
+      case precedence::reason::read_missed: return first + read() + ", before " + then + " recorded " + change();
+      case precedence::reason::lookup_saw: return then + " looked up " + context() + " after " + first + " recorded " + change();
+      case precedence::reason::lookup_missed: return first + " looked up " + context() + " before " + then + " recorded " + change();
+      case precedence::reason::found_none: return first + " found no " + context() + ", and " + then + " recorded " + change();
+      case precedence::reason::caused: return first + " caused " + then + " through a policy, a timer or a call";
+      case precedence::reason::responded_before: break;
+    }
+    return "a client had the response of " + first + " before " + then + " was sent";
+  }
+
   // Whether its state is a committed one, or results from one by the steps of its own trace.
-  bool rests_on_committed(const logged_decision& d, const std::vector<logged_decision>& trace) {
-    const auto& states = history_of({d.context, d.inputs.id}).states;
-    if (const auto at = states.find(d.version); at != states.end() && testing::same(at->second, d.state)) return true;
+  bool depends_on_committed(const logged_decision& d, const std::vector<logged_decision>& trace) const {
+    for (const auto* const aggregate : history_.aggregates_of(d))
+      for (const auto& state : aggregate->states)
+        if (state.version == d.version && testing::same(state.fields, d.state)) return true;
     return std::any_of(trace.data(), &d, [&](const logged_decision& own) {
       return own.context == d.context && own.inputs.id == d.inputs.id && own.decided && !own.decided->events.empty() &&
              own.version + own.decided->events.size() == d.version &&
-             testing::same(folded(d.context, own.state, own.decided->events), d.state) && rests_on_committed(own, trace);
+             testing::same(history_.folded(d.context, {own.state}, own.decided->events).fields, d.state) &&
+             depends_on_committed(own, trace);
     });
   }
 
   // A refusal that no rule has made is the runtime's.
-  void check_refusal(const asked& a) {
+  void check_refusal(const asked& a) const {
     if (a.last_status / 100 != 4) return;
     const auto& trace = log_.of_trace(a.trace());
     const auto has_refused = [&](const logged_decision& d) { return !d.decided && d.decided.why().detail == a.last_problem; };
-    const auto is_justified = [&](const logged_decision& d) { return has_refused(d) && rests_on_committed(d, trace); };
+    const auto is_justified = [&](const logged_decision& d) { return has_refused(d) && depends_on_committed(d, trace); };
     found_.expect(std::ranges::none_of(trace, has_refused) || std::ranges::any_of(trace, is_justified), "request ", a.number,
                   " was refused because of a step that did not commit: ", a.last_problem);
   }
@@ -238,9 +321,11 @@ class serial_replay {
   const final_state& end_;
   const decision_log& log_;
   violations& found_;
-  std::deque<committed_step> steps_;
-  std::map<aggregate_id, aggregate_history> aggregates_;
-  std::map<chain_root, std::vector<committed_step*>> chains_;
+  const committed_history history_;
+  std::vector<replayed_transaction> transactions_;  // those of the history, and then those that have no record
+  std::map<const committed_step*, replayed_step> replayed_;
+  std::map<decltype(trace_context::trace_id), std::vector<std::pair<transaction_index, const committed_step*>>> coordinators_by_trace_;
+  precedence_graph graph_;
 };
 
 }  // namespace

@@ -80,6 +80,7 @@ bool simulated_clients::ask(const std::vector<transport*>& facades, std::int64_t
 asked& simulated_clients::begin(const client_operation& w) {
   auto& a = asked_.emplace_back();
   a.number = asked_.size();
+  a.grants_before = grants_;
   a.verb = w.verb;
   a.path = w.path;
   a.body = w.body;
@@ -207,6 +208,7 @@ void simulated_clients::take_grant(asked& a, const http::response& r) {
     if (!fresh && known->second > 0) known->second = std::max(known->second, *now.version);
   }
   if (!now.location.empty()) known_.made[collection_of(now.location)].push_back(number_at_end(now.location));
+  now.position = grants_++;
   a.granted = std::move(now);
 }
 

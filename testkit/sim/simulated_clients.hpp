@@ -73,6 +73,7 @@ class simulated_clients {
   client_knowledge known_;
   std::map<std::string, std::uint64_t> versions_;  // by path: the highest that was answered; 0: it may be gone
   std::size_t opening_ = 0;                        // opening requests sent so far
+  std::size_t grants_ = 0;                         // received so far
   bool generating_ = true;
   std::uint64_t next_event_ = 0;  // the offset after the last event seen
   std::string transcript_;

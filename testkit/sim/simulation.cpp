@@ -236,7 +236,10 @@ class seeded_run {
       return system;
     };
     p.actors = furniture_.node;
-    p.actors.run_rule = [this](const actors::rule_call& call) { return leaks_ ? leaks_->run_rule(call) : decisions_.run_rule(call); };
+    p.actors.run_rule = [this](const actors::rule_call& call) {
+      return leaks_ ? leaks_->run_rule(call) : stale_reads_ ? stale_reads_->run_rule(call) : decisions_.run_rule(call);
+    };
+    if (plan_.broken == canary::read_old_state) stale_reads_.emplace(decisions_);
     if (plan_.broken && is_of_intents(*plan_.broken)) leaks_.emplace(*plan_.broken, system_, decisions_);
     p.costly_event = workload_.costly_event;
     p.broken = plan_.broken;
@@ -388,7 +391,8 @@ class seeded_run {
   const furniture furniture_;
   const system_declaration system_;
   decision_log decisions_;
-  std::optional<leaking_intents> leaks_;  // of a canary
+  std::optional<leaking_intents> leaks_;    // of a canary
+  std::optional<stale_reads> stale_reads_;  // of a canary
   rng schedule_;
   simulated_clients simulated_clients_;
   std::int64_t began_ms_ = 0;                  // by the site's clock

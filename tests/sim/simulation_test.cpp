@@ -77,6 +77,7 @@ TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, th
   for (const auto& name : canary_names())
     for (const auto& s : all_workloads()) {
       const auto rule = *find_canary(name);
+      if (rule == canary::read_old_state) continue;  // it needs rules that often only read: tests/testkit/chains_test.cpp
       if (is_of_services(rule) || !concerns(rule, s.declare()) || (is_of_clusters(rule) && s.system != "cafeteria"))
         continue;  // consensus is the same for all systems
       ++broken;

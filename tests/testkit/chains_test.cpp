@@ -10,6 +10,7 @@
 #include "testkit/sim/operation_generator.hpp"
 #include "testkit/sim/simulation.hpp"
 #include "tests/testkit/bank.hpp"
+#include "tests/testkit/household.hpp"
 
 namespace crema::bank::chains_test {
 
@@ -62,13 +63,14 @@ void expect_all_money(const system_data& end) {
 }
 
 /// What the first seed that fails has found.
-std::string violations_of(sim::run_plan plan, std::uint64_t seed_count) {
-  const auto system = declare();
+std::string violations_of(
+    sim::run_plan plan, std::uint64_t seed_count, const std::function<system_declaration()>& declare_system = [] { return declare(); }) {
+  const auto system = declare_system();
   const sim::chosen_values chosen;
   sim::workload s;
-  s.system = "bank";
-  s.declare = [] {
-    auto declared = declare();
+  s.system = system.name;
+  s.declare = [&] {
+    auto declared = declare_system();
     declared.formats = config::built_in_formats();
     return declared;
   };
@@ -86,6 +88,14 @@ std::string violations_of(sim::run_plan plan, std::uint64_t seed_count) {
   }
   telemetry::mute_log(was_muted);
   return all;
+}
+
+void check_in_every_layout(household::scenario chosen) {
+  const auto declare_system = [chosen] { return household::declare(chosen); };
+  CHECK_THAT(violations_of({.shards = 1}, 5, declare_system), Catch::Equals(""));
+  CHECK_THAT(violations_of({.shards = 3}, 2, declare_system), Catch::Equals(""));
+  CHECK_THAT(violations_of({.nodes = 3, .shards = 2}, 1, declare_system), Catch::Equals(""));
+  CHECK_THAT(violations_of({.splits = true}, 1, declare_system), Catch::Equals(""));
 }
 
 }  // namespace
@@ -125,6 +135,44 @@ TEST_CASE("chains: given decisions on pending steps, then the replay finds them"
 
 TEST_CASE("chains: given reads that show pending steps, then one that is dropped is found") {
   CHECK_THAT(violations_of({.broken = sim::canary::show_intent}, 50), Contains("which no committed step has left"));
+}
+
+TEST_CASE("chains: given two withdrawals that each read the other wallet, then every layout is serializable") {
+  check_in_every_layout(household::scenario::joint_limit);
+}
+
+TEST_CASE("chains: given an audit that reads two wallets while money moves, then every layout is serializable") {
+  check_in_every_layout(household::scenario::audit);
+}
+
+TEST_CASE("chains: given a policy that reads what its cause has changed, then every layout is serializable") {
+  check_in_every_layout(household::scenario::statement);
+}
+
+TEST_CASE("chains: given two asks of one transaction to one wallet, then every layout is serializable") {
+  check_in_every_layout(household::scenario::siblings);
+}
+
+TEST_CASE("chains: given a unique name in reference data, then every layout is serializable") {
+  check_in_every_layout(household::scenario::unique_name);
+}
+
+TEST_CASE("chains: given a price that is looked up before and after an ask, then every layout is serializable") {
+  check_in_every_layout(household::scenario::price);
+}
+
+TEST_CASE("chains: given a rule for the first member, then every layout is serializable") {
+  check_in_every_layout(household::scenario::first_member);
+}
+
+TEST_CASE("chains: given overlapping steps that do not commute, then the simulation names their command") {
+  const auto declare_system = [] { return household::declare(household::scenario::labels); };
+  CHECK_THAT(violations_of({}, 1, declare_system), Contains("set_label is declared to overlap, but its steps do not commute"));
+}
+
+TEST_CASE("chains: given reads of old states, then they are found to contradict the order of responses and requests") {
+  const auto declare_system = [] { return household::declare(household::scenario::peeks); };
+  CHECK_THAT(violations_of({.broken = sim::canary::read_old_state}, 10, declare_system), Contains("a client had the response of T"));
 }
 
 }  // namespace crema::bank::chains_test

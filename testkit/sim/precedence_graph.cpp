@@ -1,0 +1,81 @@
+#include "testkit/sim/precedence_graph.hpp"
+
+#include <algorithm>
+#include <deque>
+
+namespace crema::sim {
+
+namespace {
+
+using edges_by_node = std::vector<std::vector<precedence>>;
+
+// Removes each node that follows no other node, until only cycles and their followers remain.
+std::vector<bool> nodes_behind_cycles(const edges_by_node& graph) {
+  std::vector<std::size_t> predecessors(graph.size()), removed;
+  for (const auto& edges : graph)
+    for (const auto& e : edges) ++predecessors[e.then];
+  for (std::size_t node = 0; node < graph.size(); ++node)
+    if (predecessors[node] == 0) removed.push_back(node);
+  std::vector<bool> remains(graph.size(), true);
+  for (std::size_t i = 0; i < removed.size(); ++i) {
+    remains[removed[i]] = false;
+    for (const auto& e : graph[removed[i]])
+      if (--predecessors[e.then] == 0) removed.push_back(e.then);
+  }
+  return remains;
+}
+
+// A breadth-first search. The nodes from `transactions` on are moments, which add nothing to the length of a path.
+std::vector<precedence> cycle_through(const edges_by_node& graph, std::size_t transactions, transaction_index start) {
+  std::vector<const precedence*> reached_by(graph.size());
+  for (std::deque<std::size_t> open{start}; !open.empty() && reached_by[start] == nullptr;) {
+    const auto node = open.front();
+    open.pop_front();
+    for (const auto& e : graph[node]) {
+      if (reached_by[e.then] != nullptr) continue;
+      reached_by[e.then] = &e;
+      open.insert(e.then < transactions ? open.end() : open.begin(), e.then);
+    }
+  }
+  std::vector<precedence> cycle;
+  for (const auto* e = reached_by[start]; e != nullptr; e = e->first == start ? nullptr : reached_by[e->first]) {
+    if (e->then < transactions)
+      cycle.push_back(*e);
+    else
+      cycle.back().first = e->first;
+  }
+  std::ranges::reverse(cycle);
+  return cycle;
+}
+
+}  // namespace
+
+void precedence_graph::add(const precedence& p) {
+  if (p.first != p.then) edges_.push_back(p);
+}
+
+// An edge from each response to each later request would make the graph quadratic. Instead, each grant is a moment that precedes the next.
+std::vector<precedence> precedence_graph::shortest_cycle(std::size_t transactions) const {
+  std::size_t moments = 0;
+  for (const auto& [of, position] : responses_) moments = std::max(moments, position + 1);
+  edges_by_node graph(transactions + moments);
+  for (const auto& e : edges_) graph[e.first].push_back(e);
+  const auto add_in_time = [&](std::size_t first, std::size_t then) {
+    graph[first].push_back({first, then, precedence::reason::responded_before});
+  };
+  for (auto moment = transactions + 1; moment < graph.size(); ++moment) add_in_time(moment - 1, moment);
+  for (const auto& [of, position] : responses_) add_in_time(of, transactions + position);
+  for (const auto& [of, grants_before] : requests_)
+    if (const auto passed = std::min(grants_before, moments); passed > 0) add_in_time(transactions + passed - 1, of);
+
+  const auto remains = nodes_behind_cycles(graph);
+  std::vector<precedence> shortest;
+  for (transaction_index start = 0; start < transactions; ++start) {
+    if (!remains[start]) continue;
+    if (auto cycle = cycle_through(graph, transactions, start); !cycle.empty() && (shortest.empty() || cycle.size() < shortest.size()))
+      shortest = std::move(cycle);
+  }
+  return shortest;
+}
+
+}  // namespace crema::sim

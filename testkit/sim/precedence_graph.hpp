@@ -1,0 +1,53 @@
+// Which transactions must precede which others in a serial order, and why. A serial order exists unless the graph has a cycle.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "testkit/sim/committed_history.hpp"
+
+namespace crema::sim {
+
+struct precedence {
+  enum class reason : std::uint8_t {
+    changed_first,     ///< both have changed one aggregate, and `change` is the earlier change
+    read_saw,          ///< the answer of `read` depends on `change`
+    read_missed,       ///< `read` was answered without `change`, and would have had another answer with it
+    lookup_saw,        ///< `read` has looked up the row that `change` has left
+    lookup_missed,     ///< `read` has looked up reference data without `change`
+    found_none,        ///< `read` has found no aggregate of the context in which `change` has created one
+    caused,            ///< by a policy, a timer or a call
+    responded_before,  ///< a client had the first response before the second request was sent
+  };
+
+  transaction_index first = 0, then = 0;
+  reason why = reason::caused;
+  const aggregate_change* change = nullptr;
+  const logged_decision* read = nullptr;
+
+  /// Orders by the two transactions only, so a set keeps one reason for each pair.
+  friend bool operator<(const precedence& a, const precedence& b) noexcept {
+    return std::pair(a.first, a.then) < std::pair(b.first, b.then);
+  }
+};
+
+class precedence_graph {
+ public:
+  /// Ignores a transaction that precedes itself.
+  void add(const precedence& p);
+  /// The transaction's response was the grant at this position (see grant::position).
+  void add_response(transaction_index of, std::size_t position) { responses_.emplace_back(of, position); }
+  /// The transaction began after the clients had received this many grants.
+  void add_request(transaction_index of, std::size_t grants_before) { requests_.emplace_back(of, grants_before); }
+
+  /// A cycle with the fewest transactions; empty if there is none. Takes linear time unless there is a cycle.
+  std::vector<precedence> shortest_cycle(std::size_t transactions) const;
+
+ private:
+  std::vector<precedence> edges_;
+  std::vector<std::pair<transaction_index, std::size_t>> responses_, requests_;
+};
+
+}  // namespace crema::sim
