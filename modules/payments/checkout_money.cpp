@@ -159,6 +159,8 @@ void note_money(checkout_step& d, const provider_statement& told) {
   for (const auto& entry : told.disputes) note_dispute(d, entry);
   if (told.source == by::list || told.source == by::audit) compare_payment(d, told);
   if (told.source == by::check) send_checked_refund(d, told);
+  // A list names a refund only once, and this fetch may have been the only way to learn its amount.
+  if (told.source == by::fetch && told.is_unknown && !d.s.is_excluded) d.call<fetch_refunds>(by::fetch);
 }
 
 void post_changes(const checkout& before, checkout_step& d) {

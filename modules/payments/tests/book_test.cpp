@@ -81,6 +81,12 @@ TEST_CASE("book: accepting a refund of all that was left ends the order") {
   CHECK(c.is_green());
 }
 
+TEST_CASE("book: a fetch that ends without a result is repeated, so a refund in the dashboard is not missed") {
+  auto c = paid_one();
+  CHECK(c.hear({.source = from::fetch, .provider = "stripe", .reference = own_reference, .is_unknown = true}) ==
+        "PaymentResultUnknown fetch_refunds");
+}
+
 TEST_CASE("book: a refund that was made in the dashboard while ours waited holds ours") {
   auto c = paid_one();
   c.order_returns(2000);
