@@ -20,6 +20,7 @@
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/open_records.hpp"
+#include "storage/maintenance/restore_cut.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/rng.hpp"
 #include "testkit/sim/canary.hpp"
@@ -323,15 +324,17 @@ class replicated_shards final : public shard_site {
   void ask(command_request r, response_handler on_answer) override {
     if (auto& m = any(); m.runs()) m.member->facade().ask(std::move(r), std::move(on_answer));
   }
-  // A node begins all copies at nearly the same time. So one comes from a later backup, as if it had been delayed.
+  // A node begins all copies at nearly the same time. So one comes from a later backup, as if it had been delayed. After a longer delay
+  // than restore_cut::omitted_max, a restore takes the other shards for damaged, and may keep records without their causes.
   shard_stores back_up(const std::function<void()>& meanwhile) override {
-    const auto first = take_backup(meanwhile);
-    for (auto steps = random_.below(2000); steps > 0; --steps) {
+    const auto [first, first_began] = take_backup(meanwhile);
+    for (auto steps = random_.below(500); steps > 0; --steps) {
       meanwhile();
       take_step();
     }
-    const auto later = take_backup(meanwhile);
-    const auto delayed = random_.below(shards_ + 1);
+    const auto later = take_backup(meanwhile).directory;
+    const bool is_soon_after = now_ - first_began < storage::restore_cut::omitted_max * 3 / 4;  // a clock may run fast
+    const auto delayed = is_soon_after ? random_.below(shards_ + 1) : shards_;
     shard_stores copies;
     for (shard_id shard = 0; shard < shards_; ++shard) copies.push_back(copy_of(*open_shard(shard == delayed ? later : first, shard)));
     return copies;
@@ -378,22 +381,27 @@ class replicated_shards final : public shard_site {
     await([this] { return has_ended(reading_) && !cluster_->has_work() ? actors_lack() : "somebody still works"; });
   }
 
+  struct taken_backup {
+    std::filesystem::path directory;
+    milliseconds began{0};
+  };
+
   // Retries until a backup succeeds despite the faults.
-  std::filesystem::path take_backup(const std::function<void()>& meanwhile) {
-    const auto made = std::make_shared<std::filesystem::path>();
+  taken_backup take_backup(const std::function<void()>& meanwhile) {
+    const auto made = std::make_shared<taken_backup>();
     milliseconds asks_at{0};
     const auto lacks = [&] {
       meanwhile();
-      if (auto& m = any(); made->empty() && now_ >= asks_at && m.runs() && !m.stopping.valid()) {
+      if (auto& m = any(); made->directory.empty() && now_ >= asks_at && m.runs() && !m.stopping.valid()) {
         asks_at = now_ + std::chrono::seconds(3);
-        const auto directory = backups_.path / std::to_string(now_.count());
+        const taken_backup attempt{backups_.path / std::to_string(now_.count()), now_};
         auto& facade = m.member->facade();
-        const auto begin = [&facade, made, directory](const std::optional<rejection>& stale) {
-          if (!stale) facade.backup({directory}, [=](const std::optional<rejection>& why) { *made = why ? *made : directory; });
+        const auto begin = [&facade, made, attempt](const std::optional<rejection>& stale) {
+          if (!stale) facade.backup({attempt.directory}, [=](const std::optional<rejection>& why) { *made = why ? *made : attempt; });
         };
         shards_ > 1 ? begin(std::nullopt) : facade.await_linearizable(begin);  // a single shard is backed up from local state
       }
-      return made->empty() ? "no backup was made" + failed_starts() : "";
+      return made->directory.empty() ? "no backup was made" + failed_starts() : "";
     };
     await(lacks, std::chrono::minutes(10));
     return *made;
