@@ -28,7 +28,7 @@ caf::behavior entity::make_behavior() {
         go_on();
       },
       [this](look_at_deadlines) {
-        if (blocked_) blocked_->will_expire = false;
+        will_look_at_deadlines_ = false;
         reconsider_waiting();
         go_on();
       },

@@ -102,7 +102,7 @@ class entity : public base_actor {
     std::list<delivery_ptr> backlog;         // deliveries behind the slowed one, in order
     wait_queue waiting;                      // for a chain
     bool must_serve = false;                 // a command that waits may be able to run
-    bool will_expire = false, is_published = false;
+    bool is_published = false;
   };
   // To itself
   struct delay_ended {};
@@ -232,11 +232,12 @@ class entity : public base_actor {
   delivery* current_ = nullptr;        // valid in a step, like the next two
   open_decision* deciding_ = nullptr;  // null before the first ask
   process::step_label step_;
-  thread_share thread_share_;  // held while it decides
-  std::int64_t began_us_ = 0;  // when the current step began
-  trace_context own_span_;     // the current step's span
-  bool busy_ = false;          // a delivery is slowed
-  bool was_late_ = false;      // the current delivery had missed its deadline when it began
+  thread_share thread_share_;            // held while it decides
+  std::int64_t began_us_ = 0;            // when the current step began
+  trace_context own_span_;               // the current step's span
+  bool busy_ = false;                    // a delivery is slowed
+  bool was_late_ = false;                // the current delivery had missed its deadline when it began
+  bool will_look_at_deadlines_ = false;  // it outlasts blocked_, so that there is only one such timer
   bool ending_ = false;
 };
 

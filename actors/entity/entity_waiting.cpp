@@ -121,7 +121,7 @@ void entity::publish_waiting() {
   };
   shared_.transactions.await(*lock_, caf::actor_cast<caf::actor>(this), b.waiting.take_changed_waits(),
                              b.is_published ? summary() : aggregate_lock::queue{});
-  if (b.is_published && !std::exchange(b.will_expire, true)) send_after(this, look_at_deadlines_every, look_at_deadlines{});
+  if (b.is_published && !std::exchange(will_look_at_deadlines_, true)) send_after(this, look_at_deadlines_every, look_at_deadlines{});
 }
 
 // Makes one if there is none. Returns false if this entity has been replaced, and terminates it.

@@ -76,8 +76,12 @@ class transaction_manager {
   lock_view look(aggregate_lock& lock, const chain* own, aggregate_state& committed);
   /// The state with all intents applied. Propagates what the author's code throws.
   aggregate_state pending_state(aggregate_lock& lock);
-  /// The pending state, and those on the way to it. Propagates what the author's code throws.
-  std::vector<aggregate_state> pending_states(aggregate_lock& lock);
+  struct intermediate_state {
+    aggregate_state state;
+    chain_ptr after;  ///< the owner of the last intent in it; null if that has committed meanwhile
+  };
+  /// The states on the way to the pending state, which comes last. Propagates what the author's code throws.
+  std::vector<intermediate_state> pending_states(aggregate_lock& lock);
   /// The chains other than `own` that have intents there.
   std::vector<chain_ptr> writers_of(const aggregate_lock& lock, const chain* own);
   /// The read locks of the chains other than `own`.

@@ -109,33 +109,34 @@ aggregate_state transaction_manager::pending_state(aggregate_lock& lock) {
   if (lock.intents.empty()) lock.pending = lock.committed;
   if (lock.pending.fields) return lock.pending;
   held.unlock();
-  return pending_states(lock).back();
+  return pending_states(lock).back().state;
 }
 
-std::vector<aggregate_state> transaction_manager::pending_states(aggregate_lock& lock) {
+std::vector<transaction_manager::intermediate_state> transaction_manager::pending_states(aggregate_lock& lock) {
   unique_lock held(mutex_);
-  std::vector<aggregate_state> states;
+  std::vector<intermediate_state> states;
   if (lock.intents.empty()) lock.pending = lock.committed;
   if (lock.pending.fields) {
-    for (const auto* const i : lock.intents) states.push_back(i->pending);
-    if (states.empty() || !states.back().is_same(lock.pending)) states.push_back(lock.pending);
+    for (const auto* const i : lock.intents) states.push_back({i->pending, i->owner->shared_from_this()});
+    if (states.empty() || !states.back().state.is_same(lock.pending)) states.push_back({lock.pending, nullptr});
     return states;
   }
   struct copied_intent {
     storage::journal_record record;
     value command;
+    chain_ptr owner;
   };
   std::vector<copied_intent> all;
-  for (const auto* const i : lock.intents) all.push_back({*i->step.request.record, i->command});
+  for (const auto* const i : lock.intents) all.push_back({*i->step.request.record, i->command, i->owner->shared_from_this()});
   const auto committed = lock.committed;
   const auto seen = std::tuple(lock.added, lock.resets, lock.intents.size());
   held.unlock();
-  for (const auto& [record, command] : all)
-    states.push_back(repeat(record, 0, command, states.empty() ? committed : states.back()).step.after);
+  for (const auto& [record, command, owner] : all)
+    states.push_back({repeat(record, 0, command, states.empty() ? committed : states.back().state).step.after, owner});
   held.lock();
   if (seen != std::tuple(lock.added, lock.resets, lock.intents.size())) return states;
-  for (auto state = states.begin(); auto* const i : lock.intents) i->pending = *state++;
-  lock.pending = states.back();
+  for (auto at = states.begin(); auto* const i : lock.intents) i->pending = at++->state;
+  lock.pending = states.back().state;
   return states;
 }
 
@@ -267,7 +268,7 @@ void transaction_manager::search_from(chain& origin, bool in_other_shards) {
                                     in_other_shards ? 0 : ~std::uint64_t{0})) {}
 }
 
-// Returns true if it has aborted a victim. The search does not continue with `from` in `searched_shards`.
+// Returns true if it has found a victim that a further search will not pass. The search does not continue with `from` in `searched_shards`.
 bool transaction_manager::search(chain& from, const deadlock_probe& probe, std::uint64_t searched_shards) {
   const auto here = shared_.settings.place.shard;
   const auto found = search_deadlock(from, probe, here);
@@ -277,7 +278,8 @@ bool transaction_manager::search(chain& from, const deadlock_probe& probe, std::
   if (!found.victim) return false;
   if (found.victim->shard != here) {
     notify(bit_of(found.victim->shard), {ask_message::kind::victim, *found.victim});
-    return false;
+    if (found.local_victim != nullptr) found.local_victim->must_repeat = true;
+    return found.local_victim != nullptr && found.local_victim != &from;
   }
   auto* const victim = found.local_victim != nullptr ? found.local_victim : find_shared(*found.victim);
   if (victim != nullptr) abort_victim(*victim);

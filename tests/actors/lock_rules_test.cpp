@@ -6,7 +6,11 @@
 #include <string>
 
 #include "actors/runtime/request_counts.hpp"
+#include "actors/supervision/services.hpp"
 #include "actors/transactions/locks/deadlocks.hpp"
+#include "actors/transactions/locks/wait_queue.hpp"
+#include "tests/actors/stepped_node.hpp"
+#include "tests/support/price_list.hpp"
 
 namespace crema::actors::lock_rules_test {
 
@@ -63,6 +67,20 @@ TEST_CASE("lock rules: the waits of one transaction's decisions have a cycle onl
   waits.insert({c, b});
   CHECK(find_cycle(waits) == std::vector{b, c});
   CHECK(find_cycle({{a, a}}) == std::vector{a});
+}
+
+TEST_CASE("lock rules: durable messages keep their order, in whichever order they return to the wait queue") {
+  testing::stepped_node n(price_list::declaration());
+  wait_queue queue;
+  for (const auto number : GENERATE(std::array{1U, 2U}, std::array{2U, 1U})) {
+    const auto message = std::make_shared<delivery>(n.shared().dispatcher, delivery::message{});
+    message->acknowledged = true;
+    queue.put_back({.command = message, .age = {.number = number}});
+  }
+  std::vector<std::uint64_t> served;
+  const auto run = [&](lock_waiter& w) { return served.emplace_back(w.age.number) != 0; };
+  CHECK(queue.serve({[] { return true; }, run, {}}, 0));
+  CHECK(served == std::vector<std::uint64_t>{1, 2});
 }
 
 TEST_CASE("lock rules: deadlocks and indirect waits lower the number of requests that run at once, and responses raise it again") {

@@ -691,6 +691,27 @@ TEST_CASE("transactions: of three transactions in a cycle, only the youngest run
   CHECK_THAT(b.home(3).node().causal_tree(0, 3)->write().dump(), Contains(R"("kind":"repeat")"));
 }
 
+TEST_CASE("transactions: a wait that closes two cycles ends both, also if one victim has its coordinator in another shard") {
+  bank b(3);
+  const auto local_root = b.home(2).ask("account", {}, compose<open_account>(branch{2})).resource.id;  // in the shard of 2 and 5
+  const auto older = b.begin(2, changing(1, {approval, change(5, 1)}));
+  b.pass(10ms);
+  const auto local = b.begin(local_root, changing(0, {look_at(5), change(2, 2)}));
+  const auto remote = b.begin(1, changing(0, {look_at(5), change(2, 4)}));
+  b.pass(clerk_time + 50ms);
+  CHECK((older->ok() && local->ok() && remote->ok()));
+  CHECK(b.settle() == by_account{{2, 7}, {5, 1}});
+}
+
+TEST_CASE("transactions: a reader does not deadlock with a pending step that leaves its answer unchanged") {
+  bank b(each_layout());
+  (void)b.begin(1, changing(0, {change_overlapping(2, 5), approval, approval}));
+  (void)b.begin(3, changing(0, {change_overlapping(2, 0), approval, change(4, 1)}));
+  (void)b.begin(5, changing(0, {change(4, 2), look_at(2)}));
+  CHECK(b.settle() == by_account{{2, 5}, {4, 3}});
+  CHECK(b.repeats() == 0);
+}
+
 TEST_CASE("transactions: a command that could not get its turn in time is rejected as overload, long before its deadline") {
   bank b(each_layout());
   std::vector<answer> sent;

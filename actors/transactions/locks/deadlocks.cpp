@@ -53,6 +53,7 @@ deadlock_search_result search_deadlock(chain& from, const deadlock_probe& probe,
       for (const auto& blocker : *wait->blockers) {
         if (blocker.get() == c || !blocker->is_open()) continue;
         if (blocker->id == probe.origin) return {so_far.youngest, youngest, {}};
+        if (blocker->must_repeat) continue;         // it is about to abort
         open.push_back({blocker.get(), youngest});  // an open transaction is kept alive by its coordinator, or by the manager
       }
     }

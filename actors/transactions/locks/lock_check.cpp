@@ -30,8 +30,12 @@ bool lock_check::may_run(lock_mode mode) {
 
 // A pending step may have committed in another shard already, so a reader cannot simply be ordered before it.
 void lock_check::compare_with_pending_states(const read_lock& read) {
-  const auto holds = [&](const aggregate_state& state) { return read.holds_on(state, rules_); };
-  request_.depends_on_steps = !std::ranges::all_of(transactions_.pending_states(*at_.lock), holds);
+  for (const auto& [state, after] : transactions_.pending_states(*at_.lock)) {
+    if (read.holds_on(state, rules_)) continue;
+    request_.depends_on_steps = true;
+    if (after && !seen_.has_own) blockers_ = {after};  // an edge to a step that leaves the answer unchanged could close a false cycle
+    return;
+  }
 }
 
 // The events may differ in their running totals, because the step is decided again when it commits.
@@ -51,32 +55,32 @@ void lock_check::check_step(const aggregate_state& before, const aggregate_state
     for (const auto& read : transactions_.readers_of(*at_.lock, own_))
       if (!read->holds_on(after, rules_)) readers.push_back(read->owner);
     request_.changes_read = !readers.empty();
-    if (request_.changes_read) return observers_.swap(readers);
+    if (request_.changes_read) return blockers_.swap(readers);
   }
   if (!changes_collection(rules_.context(), committed_, before, after)) return;
   if (auto locker = transactions_.locker_of(rules_.context().index, own_)) {
     request_.needs_locked_collection = true;
-    observers_ = {std::move(locker)};
+    blockers_ = {std::move(locker)};
   }
 }
 
 void lock_check::lock_collection() {
-  observers_ = transactions_.lock_collection(command_.chain(), rules_.context().index);
-  request_.needs_locked_collection = !observers_.empty();
+  blockers_ = transactions_.lock_collection(command_.chain(), rules_.context().index);
+  request_.needs_locked_collection = !blockers_.empty();
 }
 
 blocked_attempt lock_check::blocked(bool may_overlap) {
   const auto reason = rule_on(request_).reason;
   if (reason == lock_reason::earlier_waiter) return {request_, ahead_->attempt.blockers, may_overlap};
   request_.is_behind_waiter = false;
-  if (reason == lock_reason::pending_steps) observers_ = transactions_.writers_of(*at_.lock, own_);
+  if (reason == lock_reason::pending_steps && blockers_.empty()) blockers_ = transactions_.writers_of(*at_.lock, own_);
   if (reason == lock_reason::open_decision) {
     const auto& holder = *at_.decision;
-    observers_ = {holder.chain};
+    blockers_ = {holder.chain};
     if (holder.chain.get() == own_)
       transactions_.await_own_decision(holder.chain, waits_of(*command_.as<delivery::ask>().asker, holder.path->last));
   }
-  return {request_, std::make_shared<const std::vector<chain_ptr>>(std::move(observers_)), may_overlap};
+  return {request_, std::make_shared<const std::vector<chain_ptr>>(std::move(blockers_)), may_overlap};
 }
 
 }  // namespace crema::actors

@@ -53,7 +53,7 @@ class lock_check {
   aggregate_state committed_;  // without its fields
   lock_request request_;
   const lock_waiter* ahead_ = nullptr;
-  std::vector<chain_ptr> observers_;
+  std::vector<chain_ptr> blockers_;
 };
 
 }  // namespace crema::actors

@@ -84,10 +84,11 @@ bool wait_queue::add(lock_waiter& waiter, std::int64_t now_ms) {
 }
 
 void wait_queue::put_back(lock_waiter waiter) {
-  if (is_message(waiter) && has_message_) {  // that message is the later one
-    const auto later = std::ranges::find_if(waiters_, is_message);
-    later->attempt = {};
-    later_messages_.splice(later_messages_.begin(), waiters_, later);
+  if (is_message(waiter) && has_message_) {  // the numbers of the ages follow the order of arrival, even if the clock is set back
+    const auto queued = std::ranges::find_if(waiters_, is_message);
+    if (queued->age.number < waiter.age.number) return later_messages_.push_front(std::move(waiter));
+    queued->attempt = {};
+    later_messages_.splice(later_messages_.begin(), waiters_, queued);
   }
   const auto before = std::ranges::find_if(waiters_, [&](const lock_waiter& w) { return !w.is_decision && w.age >= waiter.age; });
   insert(before, std::move(waiter));
