@@ -127,7 +127,7 @@ std::shared_ptr<const decoded_rows> reference_data::cached() {
 }
 
 const decoded_rows& reference_data::reading::snapshot() {
-  if (!needs_ && !results_.snapshot && !all_.has_caught_up()) needs_.emplace();  // first: the copier may catch up meanwhile
+  if (!needs_ && !results_.snapshot && !all_.has_caught_up()) needs_ = need{};  // first: the copier may catch up meanwhile
   auto& rows = needs_ && !results_.snapshot ? provisional_ : results_.snapshot;
   if (!rows) rows = all_.cached();
   return *rows;
