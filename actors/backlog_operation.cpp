@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/dispatch/waiting_change.hpp"
 #include "actors/reports/backlog_scan.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/waiting_change.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/messages/completion.hpp"
 

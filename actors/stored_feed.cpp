@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "actors/node.hpp"
+#include "actors/shard.hpp"
 #include "actors/supervision/services.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/kv/logged/purger.hpp"

@@ -12,13 +12,13 @@
 
 namespace crema::actors {
 
-class node;
+class shard;
 
 /// One shard as the event feed sees it. Its notes are written through the journal of the node that leads.
 class stored_feed final : public feed_source {
  public:
   struct leader {
-    std::shared_ptr<node> here;  ///< null: the actors run elsewhere
+    std::shared_ptr<shard> here;  ///< null: the actors run elsewhere
     std::uint64_t term = 0;
   };
   /// The store outlives it. `lead` is called on any thread.

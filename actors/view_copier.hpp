@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "actors/background/global_projector.hpp"
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/metrics.hpp"

@@ -21,7 +21,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/node.hpp"
+#include "actors/shard.hpp"
 #include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
@@ -103,8 +103,8 @@ class loader {
   }
 
  private:
-  actors::node_dependencies parts() {
-    actors::node_dependencies p;
+  actors::shard_environment parts() {
+    actors::shard_environment p;
     p.system = &system_;
     p.store = disk_.get();
     p.time = &time_;
@@ -170,7 +170,7 @@ class loader {
   actors::system_clock time_;
   telemetry::metrics metrics_;
   telemetry::trace_ring traces_{telemetry::trace_settings{}};
-  actors::node node_;
+  actors::shard node_;
 
   std::mutex mutex_;  // guards the three below
   std::condition_variable changed_;

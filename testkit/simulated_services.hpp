@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "core/ports/service_transport.hpp"
 #include "testkit/service_requests.hpp"
 

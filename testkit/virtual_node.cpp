@@ -23,7 +23,7 @@ void virtual_node::start() {
   failed_with.clear();
   metrics_ = std::make_unique<telemetry::metrics>();
   traces_ = std::make_unique<telemetry::trace_ring>(trace_settings);
-  actors::node_dependencies parts;
+  actors::shard_environment parts;
   parts.system = system_.get();
   parts.store = disk_.get();
   parts.time = &clock_;
@@ -43,7 +43,7 @@ void virtual_node::start() {
   start_with(std::move(parts));
 }
 
-void virtual_node::start_on(std::shared_ptr<storage::store> disk, actors::node_dependencies parts, actors::runtime_settings settings) {
+void virtual_node::start_on(std::shared_ptr<storage::store> disk, actors::shard_environment parts, actors::runtime_settings settings) {
   disk_ = std::move(disk);
   settings_ = std::move(settings);
   parts.store = disk_.get();
@@ -131,16 +131,16 @@ void virtual_node::count_cross_shard_asks(std::map<std::string, std::uint64_t>& 
         to[asker.name + " -> " + partner.name] += asks;
 }
 
-void virtual_node::start_with(actors::node_dependencies parts) {
+void virtual_node::start_with(actors::shard_environment parts) {
   parts.manual_scheduler = [](caf::actor_system& all) { dynamic_cast<caf::scheduler::test_coordinator&>(all.scheduler()).run(); };
   if (settings_.faults_enabled) wrap_store_with_faults(parts);
   has_started_ = false;
-  node_ = std::make_unique<actors::node>(parts, settings_);
+  node_ = std::make_unique<actors::shard>(parts, settings_);
   node_->start();
   has_started_ = true;
 }
 
-void virtual_node::wrap_store_with_faults(actors::node_dependencies& parts) {
+void virtual_node::wrap_store_with_faults(actors::shard_environment& parts) {
   const auto plan = std::make_shared<storage::fault_plan>(1, [this](std::chrono::milliseconds d) { clock_.advance(d); });
   faulty_disk_ = storage::make_faulty_store(disk_, plan);
   parts.store = faulty_disk_.get();

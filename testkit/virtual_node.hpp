@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/node.hpp"
+#include "actors/shard.hpp"
 #include "core/ports/notification_sink.hpp"
 
 namespace caf::scheduler {
@@ -65,7 +65,7 @@ class virtual_node {
 
   void start();
   /// As a cluster's leader does: with parts and settings of its own.
-  void start_on(std::shared_ptr<storage::store> disk, actors::node_dependencies parts, actors::runtime_settings settings);
+  void start_on(std::shared_ptr<storage::store> disk, actors::shard_environment parts, actors::runtime_settings settings);
   /// Uncommitted steps are lost.
   void stop();
   /// As if the process had been killed: what is not committed is gone.
@@ -97,7 +97,7 @@ class virtual_node {
   void add_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const;
 
   bool up() const noexcept { return node_ != nullptr; }
-  actors::node& node() { return *node_; }
+  actors::shard& node() { return *node_; }
   virtual_clock& clock() { return clock_; }
   std::shared_ptr<storage::store> disk() const { return disk_; }
   const system_declaration& system() const { return *system_; }
@@ -116,9 +116,9 @@ class virtual_node {
 
  private:
   void count_cross_shard_asks(std::map<std::string, std::uint64_t>& to) const;
-  void start_with(actors::node_dependencies parts);
+  void start_with(actors::shard_environment parts);
   // Repeated at each start of the node, as in a real process.
-  void wrap_store_with_faults(actors::node_dependencies& parts);
+  void wrap_store_with_faults(actors::shard_environment& parts);
 
   std::shared_ptr<const system_declaration> system_;
   actors::runtime_settings settings_;
@@ -127,7 +127,7 @@ class virtual_node {
   virtual_clock clock_;
   std::unique_ptr<telemetry::metrics> metrics_;
   std::unique_ptr<telemetry::trace_ring> traces_;
-  std::unique_ptr<actors::node> node_;
+  std::unique_ptr<actors::shard> node_;
   bool has_started_ = false;
   std::map<std::string, std::uint64_t> earlier_asks_;
 };

@@ -108,7 +108,7 @@ RULES = {
     "http": Rule([*CORE, "core/base", "core/feed", "http"], ["Boost", "nlohmann/json", "xxHash"],
                  only={"OpenSSL": lambda path: path == "http/connection/transport.cpp", "zlib": lambda path: path == "http/message/representation.cpp", "Zstandard": lambda path: path == "http/message/representation.cpp"}),
     "app/drill": Rule(["app/drill", "app/outbound", "core/base/process"], ["nlohmann/json"], beside=True),
-    "app/backup": Rule([*CORE, "actors/runtime/clock.hpp", "app/backup", "app/outbound", "core/base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
+    "app/backup": Rule([*CORE, "actors/execution/clock.hpp", "app/backup", "app/outbound", "core/base", "storage"], ["Boost", "libcurl", "nlohmann/json", "OpenSSL"]),
     "app/launch": Rule([*CORE, "app/cli", "app/launch", "app/outbound", "config", "core/base/process", "storage/kv/directory"], headers=["cluster/transport/development_certificates.hpp"]),
     "app/new": Rule(["app/new"], posix=False, beside=True),
     "app/client": Rule([*CORE, "app/client", "core/base", "core/feed", "http"], ["nlohmann/json"]),
@@ -140,7 +140,8 @@ WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 # of them.
 ROOMS = {
     "storage": ["store", "settings", "write_set", "kv", "layout", "filtered", "journal", "states", "tables", "queries", "erasure", "maintenance", "backup"],
-    "actors": ["settings", "runtime", "transactions", "messaging", "calls", "entity", "background", "supervision", "reports"],
+    "actors": ["settings", "execution", "journal", "faults", "dispatch", "network", "reference", "books", "transactions", "messaging", "calls", "entity", "background",
+               "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
 
@@ -271,10 +272,10 @@ class Canaries(unittest.TestCase):
             ("testkit/sim/simulated_clients.cpp", '"tests/support/hand_clock.hpp"'),
             ("testkit/simulation.cpp", "<crema/payments/testing.hpp>"),
             ("config/settings.hpp", '"storage/node_store.hpp"'),
-            ("testkit/rules/expect.cpp", '"actors/node.hpp"'),
+            ("testkit/rules/expect.cpp", '"actors/shard.hpp"'),
             ("modules/payments/testing/providers/stripe_account.cpp", '"modules/payments/limits.hpp"'),
             ("tools/sandbox/sandbox.cpp", '"modules/payments/testing/fake_provider.hpp"'),
-            ("actors/node.cpp", '"testkit/rng.hpp"'),
+            ("actors/shard.cpp", '"testkit/rng.hpp"'),
             ("storage/kv/memory/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),
             ("storage/kv/memory/store.cpp", '"storage/kv/lmdb/store.hpp"'),
@@ -282,26 +283,26 @@ class Canaries(unittest.TestCase):
             ("storage/kv/lmdb/store.cpp", '"storage/layout/layout.hpp"'),
             ("storage/kv/log/segment.cpp", "<crema/record.hpp>"),
             ("storage/store.hpp", '"behaviors/cafeteria/order.hpp"'),
-            ("actors/node.cpp", '"storage/kv/lmdb/store.hpp"'),
-            ("actors/node.cpp", "<boost/asio.hpp>"),
-            ("actors/runtime/services.hpp", '"actors/entity/entity.hpp"'),
-            ("actors/supervision/supervisor.cpp", '"actors/node.hpp"'),
+            ("actors/shard.cpp", '"storage/kv/lmdb/store.hpp"'),
+            ("actors/shard.cpp", "<boost/asio.hpp>"),
+            ("actors/dispatch/delivery.hpp", '"actors/entity/entity.hpp"'),
+            ("actors/supervision/supervisor.cpp", '"actors/shard.hpp"'),
             ("http/message/message.cpp", '"http/handlers/router.hpp"'),
             ("http/settings.hpp", '"http/message/message.hpp"'),
-            ("actors/node.cpp", '"http/server.hpp"'),
-            ("actors/node.cpp", '"behaviors/cafeteria/order.hpp"'),
+            ("actors/shard.cpp", '"http/server.hpp"'),
+            ("actors/shard.cpp", '"behaviors/cafeteria/order.hpp"'),
             ("cluster/consensus.cpp", "<boost/asio.hpp>"),
             ("http/connection/session.cpp", "<caf/actor.hpp>"),
             ("http/connection/session.cpp", '"storage/store.hpp"'),
             ("http/connection/session.cpp", "<openssl/ssl.h>"),
-            ("http/connection/session.cpp", '"actors/node.hpp"'),
+            ("http/connection/session.cpp", '"actors/shard.hpp"'),
             ("core/base/telemetry/log.hpp", "<spdlog/spdlog.h>"),
             ("core/base/telemetry/metrics.hpp", "<prometheus/counter.h>"),
             ("core/base/telemetry/log.cpp", "<boost/asio.hpp>"),
-            ("config/registry.cpp", '"actors/node.hpp"'),
+            ("config/registry.cpp", '"actors/shard.hpp"'),
             ("app/commands/served_system.cpp", "<caf/actor.hpp>"),
             ("config/registry.cpp", "<CLI/CLI.hpp>"),
-            ("app/cli/cli.cpp", '"actors/node.hpp"'),
+            ("app/cli/cli.cpp", '"actors/shard.hpp"'),
             ("app/cli/cli.cpp", '"storage/store.hpp"'),
             ("app/cli/cli.cpp", "<unheard/of.hpp>"),
             ("app/cli/cli.cpp", "<curl/curl.h>"),
@@ -319,7 +320,7 @@ class Canaries(unittest.TestCase):
         self.assertIn("http/connection/session.cpp:3: includes caf/actor.hpp", self.found("http/connection/session.cpp", "<caf/actor.hpp>")[0])
 
     def test_a_standard_mutex_is_found(self):
-        self.assertIn("cannot check std::shared_mutex", self.found("actors/node.cpp", "<shared_mutex>\nstd::shared_mutex m;")[0])
+        self.assertIn("cannot check std::shared_mutex", self.found("actors/shard.cpp", "<shared_mutex>\nstd::shared_mutex m;")[0])
 
     def test_allowed_includes_are_not(self):
         for path, include in [
@@ -328,9 +329,9 @@ class Canaries(unittest.TestCase):
             ("behaviors/cafeteria/order.cpp", '"order.hpp"'),
             ("storage/kv/lmdb/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<sys/statvfs.h>"),
-            ("actors/node.cpp", '"storage/store.hpp"'),
-            ("actors/node.cpp", "<caf/all.hpp>"),
-            ("actors/node.cpp", '"actors/supervision/supervisor.hpp"'),
+            ("actors/shard.cpp", '"storage/store.hpp"'),
+            ("actors/shard.cpp", "<caf/all.hpp>"),
+            ("actors/shard.cpp", '"actors/supervision/supervisor.hpp"'),
             ("http/handlers/router.cpp", '"http/message/message.hpp"'),
             ("http/connection/session.cpp", "<boost/beast.hpp>"),
             ("cluster/transport/connection.cpp", "<boost/asio.hpp>"),
@@ -340,7 +341,7 @@ class Canaries(unittest.TestCase):
             ("core/base/telemetry/log_spdlog.hpp", "<spdlog/async.h>"),
             ("app/cli/cli.cpp", "<CLI/CLI.hpp>"),
             ("config/settings.hpp", '"actors/settings.hpp"'),
-            ("app/commands/served_system.cpp", '"actors/node.hpp"'),
+            ("app/commands/served_system.cpp", '"actors/shard.hpp"'),
             ("bench/bare.cpp", "<boost/beast.hpp>"),
             ("tests/actors/node_test.cpp", '"storage/kv/memory/store.hpp"'),
         ]:

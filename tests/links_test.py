@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Every link in a page resolves, and every path in a page or a comment exists.
 
-Checked: links to files and headings in Markdown, paths in backticks (`storage/kv/log/`, `actors/node.*`), and paths in C++ comments.
+Checked: links to files and headings in Markdown, paths in backticks (`storage/kv/log/`, `actors/shard.*`), and paths in C++ comments.
 ADRs and the changelog are historical, so only their links are checked. README.ko.md must have the same commands, code and links as
 README.md. The canaries at the end prove that this test can fail.
 """

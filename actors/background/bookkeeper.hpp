@@ -4,11 +4,11 @@
 
 #include <functional>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/counted_books.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
-#include "actors/runtime/unreadable_input.hpp"
+#include "actors/books/counted_books.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/unreadable_input.hpp"
 #include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {

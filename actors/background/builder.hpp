@@ -2,8 +2,8 @@
 // views that have failed since. Runs under the leader's root supervisor. All progress is stored, so it can be restarted without loss.
 #pragma once
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 #include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "actors/runtime/journal.hpp"
-#include "actors/runtime/record_clock.hpp"
+#include "actors/journal/journal.hpp"
+#include "actors/journal/record_clock.hpp"
 
 namespace crema::actors {
 

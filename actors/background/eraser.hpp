@@ -11,13 +11,13 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/locator.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/reference_data.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/locator.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
+#include "actors/reference/reference_data.hpp"
 #include "storage/erasure/person_search.hpp"
 #include "storage/erasure/redaction.hpp"
 

@@ -11,13 +11,13 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/clock.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/faults.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/span_recorder.hpp"
+#include "actors/dispatch/context_status.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/dispatch/span_recorder.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/execution/clock.hpp"
+#include "actors/faults/faults.hpp"
 
 namespace crema::actors {
 

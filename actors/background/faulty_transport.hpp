@@ -7,10 +7,10 @@
 
 #include <memory>
 
-#include "actors/runtime/clock.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/faults.hpp"
-#include "actors/runtime/span_recorder.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/span_recorder.hpp"
+#include "actors/execution/clock.hpp"
+#include "actors/faults/faults.hpp"
 #include "core/base/process/lifetime_guard.hpp"
 #include "core/ports/service_transport.hpp"
 

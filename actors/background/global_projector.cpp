@@ -9,7 +9,7 @@
 #include "actors/background/builder.hpp"
 #include "actors/background/cover_position.hpp"
 #include "actors/background/duty_names.hpp"
-#include "actors/runtime/journal_message.hpp"
+#include "actors/network/journal_message.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/tables/build.hpp"
 #include "storage/tables/global_view.hpp"

@@ -6,14 +6,14 @@
 #include <functional>
 #include <vector>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/faults.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
-#include "actors/runtime/span_recorder.hpp"
-#include "actors/runtime/unreadable_input.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/span_recorder.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/faults/faults.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
+#include "actors/network/unreadable_input.hpp"
 #include "core/base/process/synchronized.hpp"
 #include "core/base/telemetry/duty.hpp"
 

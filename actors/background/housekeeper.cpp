@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "actors/background/duty_names.hpp"
-#include "actors/runtime/actor_scheduler.hpp"
+#include "actors/execution/actor_scheduler.hpp"
 #include "core/base/process/step.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/layout/layout.hpp"

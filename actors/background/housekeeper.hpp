@@ -7,9 +7,9 @@
 
 #include "actors/background/eraser.hpp"
 #include "actors/background/state_scrubber.hpp"
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/record_ages.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/record_ages.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 #include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {

@@ -4,12 +4,12 @@
 #pragma once
 
 #include <crema/record.hpp>
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/faults.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
-#include "actors/runtime/span_recorder.hpp"
+#include "actors/dispatch/context_status.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/span_recorder.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/faults/faults.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 #include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {

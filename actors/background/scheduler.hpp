@@ -6,12 +6,12 @@
 #include <optional>
 #include <vector>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/locator.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/dispatch/context_status.hpp"
+#include "actors/dispatch/locator.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 #include "core/base/telemetry/duty.hpp"
 
 namespace crema::actors {

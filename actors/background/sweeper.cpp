@@ -9,7 +9,7 @@
 
 #include "actors/background/duty_names.hpp"
 #include "actors/calls/pause.hpp"
-#include "actors/runtime/inbox.hpp"
+#include "actors/dispatch/inbox.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/dispatch/inbox.hpp"
 #include "actors/messaging/timer_gate.hpp"
-#include "actors/runtime/inbox.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 

@@ -11,8 +11,8 @@
 
 #include "actors/calls/call_queue.hpp"
 #include "actors/calls/rate_limiter.hpp"
+#include "actors/dispatch/inbox.hpp"
 #include "actors/messaging/circuit_breaker.hpp"
-#include "actors/runtime/inbox.hpp"
 #include "core/base/process/backoff.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/step.hpp"

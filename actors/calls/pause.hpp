@@ -3,9 +3,9 @@
 
 #include <crema/declaration.hpp>
 #include "actors/calls/call_dispatcher.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/journal.hpp"
+#include "actors/dispatch/context_status.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/journal/journal.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/tables/restore_marks.hpp"
 

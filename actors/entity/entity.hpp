@@ -24,7 +24,7 @@
 #include "actors/entity/command_checks.hpp"
 #include "actors/entity/entity_dependencies.hpp"
 #include "actors/entity/thread_share.hpp"
-#include "actors/runtime/base_actor.hpp"
+#include "actors/execution/base_actor.hpp"
 #include "actors/transactions/locks/lock_check.hpp"
 #include "actors/transactions/steps/state_loader.hpp"
 

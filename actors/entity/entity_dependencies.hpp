@@ -1,7 +1,7 @@
 // The parts of a node that an entity uses.
 #pragma once
 
-#include "actors/runtime/faults.hpp"
+#include "actors/faults/faults.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 

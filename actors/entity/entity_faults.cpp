@@ -1,6 +1,6 @@
 // How an injected fault acts on a delivery (docs/faults.md).
 #include "actors/entity/entity.hpp"
-#include "actors/runtime/actor_scheduler.hpp"
+#include "actors/execution/actor_scheduler.hpp"
 
 namespace crema::actors {
 

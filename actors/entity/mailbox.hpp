@@ -9,7 +9,7 @@
 #include <memory>
 #include <string_view>
 
-#include "actors/runtime/delivery.hpp"
+#include "actors/dispatch/delivery.hpp"
 #include "actors/transactions/chain.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/messages/admission_control.hpp"

@@ -13,11 +13,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/dispatch/inbox.hpp"
 #include "actors/entity/actor_survey.hpp"
 #include "actors/entity/entity.hpp"
 #include "actors/entity/mailbox.hpp"
-#include "actors/runtime/actor_scheduler.hpp"
-#include "actors/runtime/inbox.hpp"
+#include "actors/execution/actor_scheduler.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/process/backoff.hpp"
 #include "core/base/telemetry/log.hpp"

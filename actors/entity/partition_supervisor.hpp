@@ -11,14 +11,14 @@
 #include <vector>
 
 #include <crema/record.hpp>
+#include "actors/dispatch/context_status.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/failed_attempts.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
 #include "actors/entity/entity.hpp"
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/failed_attempts.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 
 namespace crema::actors {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "actors/execution/actor_scheduler.hpp"
 #include "actors/messaging/fair_queue.hpp"
-#include "actors/runtime/actor_scheduler.hpp"
 #include "core/messages/admission_control.hpp"
 
 namespace crema::actors {

@@ -8,11 +8,11 @@
 #include <cstdint>
 #include <utility>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/request_counts.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
-#include "actors/runtime/span_recorder.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/dispatch/request_counts.hpp"
+#include "actors/dispatch/span_recorder.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 
 namespace crema::actors {
 

@@ -5,12 +5,12 @@
 #include <vector>
 
 #include <crema/record.hpp>
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/record_clock.hpp"
 #include "actors/messaging/timer_gate.hpp"
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/unreadable_input.hpp"
+#include "actors/network/message_batch.hpp"
+#include "actors/network/unreadable_input.hpp"
 
 namespace crema::actors {
 

@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 
-#include "actors/runtime/clock.hpp"
-#include "actors/runtime/context_status.hpp"
+#include "actors/dispatch/context_status.hpp"
+#include "actors/execution/clock.hpp"
 #include "actors/settings.hpp"
 #include "core/base/process/sender_id.hpp"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/journal_message.hpp"
+#include "actors/network/journal_message.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/layout/lost_records.hpp"
 

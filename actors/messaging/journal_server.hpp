@@ -4,10 +4,10 @@
 
 #include <functional>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/counted_books.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/books/counted_books.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
 
 namespace crema::actors {
 

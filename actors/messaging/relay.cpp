@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"

@@ -10,11 +10,11 @@
 
 #include <functional>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
 
 namespace crema::actors {
 

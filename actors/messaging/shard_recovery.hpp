@@ -12,10 +12,10 @@
 #include <functional>
 #include <vector>
 
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/partner_shards.hpp"
-#include "actors/runtime/record_clock.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/network/partner_shards.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {

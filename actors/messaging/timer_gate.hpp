@@ -9,11 +9,11 @@
 #include <map>
 #include <optional>
 
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/locator.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/locator.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
 
 namespace crema::actors {
 

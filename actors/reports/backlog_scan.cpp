@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "actors/runtime/inbox.hpp"
+#include "actors/dispatch/inbox.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/open_records.hpp"

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "actors/background/duty_names.hpp"
+#include "actors/dispatch/inbox.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/inbox.hpp"
 #include "actors/supervision/services.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/layout.hpp"

@@ -4,8 +4,8 @@
 
 #include "actors/background/duty_names.hpp"
 #include "actors/background/scheduler.hpp"
+#include "actors/dispatch/inbox.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/inbox.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/execution/guarded_clock.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/guarded_clock.hpp"
 #include "actors/supervision/services.hpp"
 
 namespace crema::actors {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "actors/runtime/clock.hpp"
-#include "actors/runtime/guarded_clock.hpp"
+#include "actors/execution/clock.hpp"
+#include "actors/execution/guarded_clock.hpp"
 #include "core/base/telemetry/duty.hpp"
 #include "core/base/telemetry/trace.hpp"
 #include "core/ports/causal_tree_draft.hpp"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "actors/dispatch/inbox.hpp"
 #include "actors/reports/reports.hpp"
-#include "actors/runtime/inbox.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/base/text/text.hpp"
 #include "core/queries/health_report.hpp"

@@ -16,7 +16,7 @@
 #pragma once
 
 #include <crema/declaration.hpp>
-#include "actors/runtime/base_actor.hpp"
+#include "actors/execution/base_actor.hpp"
 #include "actors/supervision/services.hpp"
 
 namespace crema::actors {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "actors/runtime/base_actor.hpp"
+#include "actors/execution/base_actor.hpp"
 #include "actors/supervision/services.hpp"
 
 namespace crema::actors {

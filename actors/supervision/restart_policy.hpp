@@ -4,7 +4,7 @@
 #include <deque>
 #include <optional>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "actors/settings.hpp"
 #include "core/base/process/backoff.hpp"
 

@@ -14,23 +14,23 @@
 #include <crema/record.hpp>
 #include "actors/background/global_projector.hpp"
 #include "actors/background/housekeeper.hpp"
+#include "actors/books/counted_books.hpp"
+#include "actors/dispatch/context_status.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/failed_attempts.hpp"
+#include "actors/dispatch/locator.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/dispatch/span_recorder.hpp"
 #include "actors/entity/entity_dependencies.hpp"
+#include "actors/faults/faults.hpp"
+#include "actors/journal/record_ages.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/admission.hpp"
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/counted_books.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/failed_attempts.hpp"
-#include "actors/runtime/faults.hpp"
-#include "actors/runtime/locator.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/partner_shards.hpp"
-#include "actors/runtime/record_ages.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/reference_data.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
-#include "actors/runtime/span_recorder.hpp"
-#include "actors/runtime/unreadable_input.hpp"
+#include "actors/network/message_batch.hpp"
+#include "actors/network/partner_shards.hpp"
+#include "actors/network/unreadable_input.hpp"
+#include "actors/reference/reference_data.hpp"
 #include "actors/supervision/node_slots.hpp"
 #include "actors/supervision/supervision_registry.hpp"
 #include "core/base/telemetry/duty.hpp"
@@ -57,7 +57,7 @@ struct services : shard_dependencies {
   std::function<bool(shard_id)> is_shard_restarting = [](shard_id) { return false; };
   purge_check unpurged_copy;
   std::shared_ptr<reference_data> references;
-  std::shared_ptr<node_slots> busy_slots;  ///< as in node_dependencies
+  std::shared_ptr<node_slots> busy_slots;  ///< as in shard_environment
   const std::uint64_t first_sequence;      ///< where this run of the node began in the journal
   const std::string history;               ///< id of the history that the journal continues
   const bool keeps_creation_times;

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/base_actor.hpp"
+#include "actors/execution/base_actor.hpp"
 #include "actors/supervision/restart_policy.hpp"
 #include "actors/supervision/services.hpp"
 

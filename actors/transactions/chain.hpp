@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/delivery.hpp"
+#include "actors/dispatch/delivery.hpp"
 #include "actors/transactions/intent.hpp"
 #include "actors/transactions/locks/deadlocks.hpp"
 #include "actors/transactions/locks/lock_wait.hpp"

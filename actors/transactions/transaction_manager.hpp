@@ -28,7 +28,7 @@
 #include <span>
 #include <vector>
 
-#include "actors/runtime/request_counts.hpp"
+#include "actors/dispatch/request_counts.hpp"
 #include "actors/transactions/chain.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
 #include "core/base/process/mutex.hpp"

@@ -6,7 +6,7 @@
 
 #include <future>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "app/backup/settings.hpp"
 #include "core/base/process/loop_pool.hpp"
 #include "core/base/telemetry/duty.hpp"

@@ -3,7 +3,7 @@
 
 #include <future>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "app/backup/settings.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/ports/node_operations.hpp"

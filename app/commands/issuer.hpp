@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "app/outbound/client.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/duty.hpp"

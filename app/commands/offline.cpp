@@ -7,7 +7,7 @@
 #include <iostream>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "app/commands/recovery.hpp"
 #include "app/commands/served_system.hpp"
 #include "app/module/module_list.hpp"

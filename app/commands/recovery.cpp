@@ -7,7 +7,7 @@
 #include <iostream>
 #include <set>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "app/commands/shard_sources.hpp"
 #include "cluster/host/membership.hpp"
 #include "cluster/member/member.hpp"

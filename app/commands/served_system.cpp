@@ -11,7 +11,7 @@
 #include <thread>
 
 #include <crema/declaration.hpp>
-#include "actors/runtime/actor_threads.hpp"
+#include "actors/execution/actor_threads.hpp"
 #include "app/commands/recovery.hpp"
 #include "cluster/member/member.hpp"
 #include "cluster/member/standalone_node.hpp"
@@ -37,7 +37,7 @@ namespace {
 void kill_this_process() { ::kill(::getpid(), SIGKILL); }
 
 // Where faults are enabled, the store fails when it is told to. A torn commit: another thread kills the process while this one writes.
-std::shared_ptr<storage::store> with_disk_faults(std::shared_ptr<storage::store> data, actors::node_dependencies& parts) {
+std::shared_ptr<storage::store> with_disk_faults(std::shared_ptr<storage::store> data, actors::shard_environment& parts) {
   const auto seed = process::random_number();
   auto plan = std::make_shared<storage::fault_plan>(seed);
   plan->on_torn([random = std::make_shared<actors::random_source>(seed)] {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "app/backup/continuous_backup.hpp"
 #include "app/backup/single_backups.hpp"
 #include "app/commands/automatic_restore.hpp"

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "actors/stored_queries.hpp"
 #include "cluster/facade/command_forwarder.hpp"
 #include "cluster/facade/node_faults.hpp"

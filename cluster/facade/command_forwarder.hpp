@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "cluster/facade/client_sessions.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "core/base/process/mutex.hpp"

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "actors/runtime/message_batch.hpp"
+#include "actors/network/message_batch.hpp"
 #include "cluster/byte_layout.hpp"
 #include "cluster/facade/client_sessions.hpp"
 #include "core/base/process/assertion.hpp"

@@ -1,5 +1,5 @@
 // Fault injection between cluster nodes: lossy, slow or cut peer connections, paused or unfit nodes, and leaders that step down.
-// docs/faults.md. For faults within a node, see actors/runtime/faults.hpp.
+// docs/faults.md. For faults within a node, see actors/faults/faults.hpp.
 //
 // The node that receives the request broadcasts it, and each node applies its own part. A fault that could isolate a node from the operator
 // expires automatically. A zombie fault ends with its process, so other nodes list it only while it is announced. Thread-safe.
@@ -15,7 +15,7 @@
 
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "cluster/transport/peer_transport.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/encoding/codec.hpp"

@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "cluster/facade/client_sessions.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "core/base/process/mutex.hpp"

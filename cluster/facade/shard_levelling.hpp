@@ -11,7 +11,7 @@
 #include <memory>
 #include <vector>
 
-#include "actors/node.hpp"
+#include "actors/shard.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/state_listeners.hpp"
 #include "core/base/process/mutex.hpp"
@@ -24,7 +24,7 @@ class shard_levelling {
   struct shard {
     shard_facade& facade;
     std::function<std::unique_ptr<subscription>(std::function<void()>)> subscribe;  ///< as the facade's, but the wake-ups may be late
-    std::function<std::shared_ptr<actors::node>()> actors;                          ///< null while they run on another node
+    std::function<std::shared_ptr<actors::shard>()> actors;                         ///< null while they run on another node
     std::function<void(std::uint64_t watermark)> ask_leader = {};                   ///< on another node, which answers to receive()
   };
 

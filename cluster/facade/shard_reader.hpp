@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "actors/settings.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/forwarded.hpp"

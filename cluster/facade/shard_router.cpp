@@ -8,7 +8,7 @@
 #include <utility>
 
 #include <crema/placement.hpp>
-#include "actors/runtime/delivery.hpp"
+#include "actors/dispatch/delivery.hpp"
 #include "cluster/facade/added_page.hpp"
 #include "cluster/facade/command_forwarder.hpp"
 #include "cluster/facade/intent_resolver.hpp"

@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/ports/system_facade.hpp"
 #include "storage/layout/shard_map.hpp"

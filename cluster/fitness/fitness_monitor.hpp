@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "cluster/fitness/defect_detector.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"

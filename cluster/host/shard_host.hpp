@@ -88,7 +88,7 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::vector<std::string> nodes() const;
   /// As in view(), which copies much more.
   std::uint64_t applied() const;
-  /// See actors::node_dependencies.
+  /// See actors::shard_environment.
   std::string unpurged_node(std::uint64_t purge) const;
   /// Transfers leadership to any eligible node.
   void step_down() { post(input::step_down{}); }

@@ -3,7 +3,7 @@
 #include <atomic>
 #include <future>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/node_faults.hpp"
 #include "core/base/tls/certificate_expiries.hpp"

@@ -30,16 +30,16 @@ replica_placement placement_of(const system_declaration& system, shard_position 
           is_spare};
 }
 
-started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::node_dependencies parts,
+started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::shard_environment parts,
                                    const actors::runtime_settings& settings) {
   struct node_with_store {
     const std::shared_ptr<storage::store> store;
-    std::optional<actors::node> node;
+    std::optional<actors::shard> node;
     explicit node_with_store(std::shared_ptr<storage::store> s) : store(std::move(s)) {}
   };
   parts.store = state.get();
   const auto both = std::make_shared<node_with_store>(std::move(state));
-  const std::shared_ptr<actors::node> node(both, &both->node.emplace(std::move(parts), settings));
+  const std::shared_ptr<actors::shard> node(both, &both->node.emplace(std::move(parts), settings));
   node->start();
   return {node, [node] { node->stop(); }};
 }

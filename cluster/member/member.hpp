@@ -6,7 +6,7 @@
 #include <functional>
 #include <memory>
 
-#include "actors/node.hpp"
+#include "actors/shard.hpp"
 #include "cluster/host/shard_host.hpp"
 #include "cluster/settings.hpp"
 #include "core/ports/deployment.hpp"
@@ -17,16 +17,16 @@ namespace crema::cluster {
 class member : public deployment {
  public:
   virtual shard_host& host(shard_id shard) noexcept = 0;
-  /// Its actors run here, and see actors::node::is_confirmed().
+  /// Its actors run here, and see actors::shard::is_confirmed().
   virtual bool is_confirmed_leader(shard_id shard) = 0;
 };
 
 struct started_actors {
-  std::shared_ptr<actors::node> node;
+  std::shared_ptr<actors::shard> node;
   std::function<void()> stop;
 };
 /// The actors of one term, on real threads. `parts`: without the store. Throws storage::storage_error.
-started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::node_dependencies parts,
+started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::shard_environment parts,
                                    const actors::runtime_settings& settings);
 
 struct member_dependencies {
@@ -35,7 +35,7 @@ struct member_dependencies {
   std::filesystem::path directory;
   storage::node_store_options store;  ///< without `log.flush_in_background`, no store has a thread of its own
   actors::runtime_settings runtime;
-  actors::node_dependencies node;  ///< without its store
+  actors::shard_environment node;  ///< without its store
   std::string version;             ///< of this program
   std::uint64_t declaration = 0;   ///< storage::declaration_digest() of its system
   /// How long requests wait for a leader that has stopped on purpose, and has no successor.
@@ -46,7 +46,7 @@ struct member_dependencies {
   /// By shard; see host_settings.
   std::function<std::optional<std::filesystem::path>(shard_id)> first_state = {};
   /// May put another store between a shard's actors and its data.
-  std::function<std::shared_ptr<storage::store>(std::shared_ptr<storage::store>, actors::node_dependencies&)> wrap_store =
+  std::function<std::shared_ptr<storage::store>(std::shared_ptr<storage::store>, actors::shard_environment&)> wrap_store =
       [](auto data, auto& /*parts*/) { return data; };
 };
 

@@ -63,7 +63,7 @@ class shard_member final : public member {
 
   const parts parts_;
   mutable mutex leading_mutex_;
-  std::weak_ptr<actors::node> leading_ GUARDED_BY(leading_mutex_);  // while this node leads
+  std::weak_ptr<actors::shard> leading_ GUARDED_BY(leading_mutex_);  // while this node leads
   std::uint64_t leads_begun_ GUARDED_BY(leading_mutex_) = 0;
   shard_host host_;
   const std::shared_ptr<shard_reader> reader_;

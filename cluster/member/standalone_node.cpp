@@ -26,7 +26,7 @@ void discard_if_damaged_and_unneeded(storage::shared_log& log, const member_depe
 
 }  // namespace
 
-standalone_node::local_shard::local_shard(std::shared_ptr<storage::store> data, actors::node_dependencies parts,
+standalone_node::local_shard::local_shard(std::shared_ptr<storage::store> data, actors::shard_environment parts,
                                           const actors::runtime_settings& settings)
     : store(std::move(data)), node(parts, settings), feed(*parts.system, *store, [this] {
         return actors::stored_feed::leader{pointer_to_actors(), 1};
@@ -61,7 +61,8 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
     parts.store = data.get();
     auto& added = shards_.emplace_back(std::move(data), std::move(parts), runtime);
     if (levelling_)
-      levelling_->add({added.node, std::bind_front(&actors::node::subscribe, &added.node), [&added] { return added.pointer_to_actors(); }});
+      levelling_->add(
+          {added.node, std::bind_front(&actors::shard::subscribe, &added.node), [&added] { return added.pointer_to_actors(); }});
     if (intents_)
       intents_->add({added.node, [&added](const storage::open_query& wanted, bool, const open_entries_handler& done) {
                        done(open_entries_in(*added.store, wanted));

@@ -32,12 +32,12 @@ class standalone_node final : public deployment {
 
  private:
   struct local_shard {
-    local_shard(std::shared_ptr<storage::store> data, actors::node_dependencies parts, const actors::runtime_settings& settings);
+    local_shard(std::shared_ptr<storage::store> data, actors::shard_environment parts, const actors::runtime_settings& settings);
     /// It does not own them.
-    std::shared_ptr<actors::node> pointer_to_actors() { return {std::shared_ptr<void>(), &node}; }
+    std::shared_ptr<actors::shard> pointer_to_actors() { return {std::shared_ptr<void>(), &node}; }
 
     const std::shared_ptr<storage::store> store;
-    actors::node node;
+    actors::shard node;
     actors::stored_feed feed;
   };
 

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "actors/runtime/reference_data.hpp"
+#include "actors/reference/reference_data.hpp"
 
 namespace crema::sim {
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 #include "http/access/fair_shares.hpp"
 #include "http/handlers/router.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/runtime/actor_scheduler.hpp"
+#include "actors/execution/actor_scheduler.hpp"
 
 #include <sched.h>
 

@@ -1,7 +1,7 @@
 // What shares a commit of the journal: the records of a chain, which are linked with each other, and steps that nobody waits for.
 #include <catch2/catch.hpp>
 
-#include "actors/runtime/journal.hpp"
+#include "actors/journal/journal.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::actors::append_all_test {

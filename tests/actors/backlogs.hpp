@@ -17,7 +17,7 @@ inline backlog_outcome change_backlog(stepped_node& n, const backlog_change& cha
 }
 
 /// Replays or drops one dead letter, without stepping.
-inline void resolve_dead_letter(actors::node& n, std::uint64_t id, bool replay, const actors::node::done_handler& done) {
+inline void resolve_dead_letter(actors::shard& n, std::uint64_t id, bool replay, const actors::shard::done_handler& done) {
   n.change_backlog({backlog::dead_letters, replay ? backlog_action::retry : backlog_action::drop, {.ids = {entry_id{id}}}},
                    [done](const backlog_outcome& o) { done(o.entries.at(0).refused); });
 }

@@ -1,10 +1,10 @@
 // A node's wall clock when the system clock jumps, and the age of records without a wall clock.
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "actors/runtime/guarded_clock.hpp"
-#include "actors/runtime/record_ages.hpp"
+#include "actors/execution/guarded_clock.hpp"
+#include "actors/journal/record_ages.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "testkit/virtual_node.hpp"

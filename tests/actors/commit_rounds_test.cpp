@@ -1,4 +1,4 @@
-#include "actors/runtime/commit_rounds.hpp"
+#include "actors/execution/commit_rounds.hpp"
 
 #include <array>
 #include <catch2/catch.hpp>

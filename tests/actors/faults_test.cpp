@@ -1,5 +1,5 @@
 // Validation of faults, and their handling in the fault registry.
-#include "actors/runtime/faults.hpp"
+#include "actors/faults/faults.hpp"
 
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>

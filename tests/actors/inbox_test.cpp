@@ -1,4 +1,4 @@
-#include "actors/runtime/inbox.hpp"
+#include "actors/dispatch/inbox.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <future>
 
-#include "actors/runtime/journal.hpp"
+#include "actors/journal/journal.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "tests/actors/test_system.hpp"
 

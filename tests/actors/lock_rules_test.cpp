@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 #include <string>
 
-#include "actors/runtime/request_counts.hpp"
+#include "actors/dispatch/request_counts.hpp"
 #include "actors/supervision/services.hpp"
 #include "actors/transactions/locks/deadlocks.hpp"
 #include "actors/transactions/locks/wait_queue.hpp"

@@ -105,7 +105,7 @@ TEST_CASE("recovery: given a shard without another replica, then its contexts st
   const auto runs = [&] { return orders.shared().contexts[orders.system().context_named("order").index].running.load(); };
   telemetry::metrics metrics;
   telemetry::trace_ring traces(orders.trace_settings);
-  actors::node_dependencies parts;
+  actors::shard_environment parts;
   parts.system = &orders.system();
   parts.time = &orders.clock();
   parts.metrics = &metrics;

@@ -1,10 +1,10 @@
 // Reference data, which deciders read without a message: in one shard, and from copies in several shards (ADR 105).
-#include "actors/runtime/reference_data.hpp"
+#include "actors/reference/reference_data.hpp"
 
 #include <caf/send.hpp>
 #include <catch2/catch.hpp>
 
-#include "actors/messaging/reference_message.hpp"
+#include "actors/reference/reference_message.hpp"
 #include "actors/supervision/services.hpp"
 #include "testkit/rng.hpp"
 #include "testkit/seeds.hpp"

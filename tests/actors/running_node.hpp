@@ -6,7 +6,7 @@
 #include <future>
 #include <thread>
 
-#include "actors/node.hpp"
+#include "actors/shard.hpp"
 #include "actors/supervision/services.hpp"
 #include "storage/node_store.hpp"
 
@@ -33,7 +33,7 @@ inline std::unique_ptr<storage::store> open_flushing_store(const std::filesystem
 struct running_node {
   /// `parts`: the optional ones.
   running_node(const std::filesystem::path& directory, system_declaration declared, actors::runtime_settings settings,
-               actors::node_dependencies parts = {})
+               actors::shard_environment parts = {})
       : system(std::move(declared)), disk(open_flushing_store(directory)) {
     parts.system = &system;
     parts.store = disk.get();
@@ -41,7 +41,7 @@ struct running_node {
     parts.metrics = &metrics;
     parts.traces = &traces;
     parts.sink = std::make_shared<silent_sink>();
-    node = std::make_unique<actors::node>(std::move(parts), std::move(settings));
+    node = std::make_unique<actors::shard>(std::move(parts), std::move(settings));
     node->start();
     until([this] { return node->ready(); });
   }
@@ -77,7 +77,7 @@ struct running_node {
   actors::system_clock time;
   telemetry::metrics metrics;
   telemetry::trace_ring traces{telemetry::trace_settings{}};
-  std::unique_ptr<actors::node> node;
+  std::unique_ptr<actors::shard> node;
 };
 
 }  // namespace crema::testing

@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "actors/runtime/journal_message.hpp"
+#include "actors/network/journal_message.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "storage/journal/stored_journal.hpp"

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "actors/runtime/actor_threads.hpp"
+#include "actors/execution/actor_threads.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "cluster/member/member.hpp"

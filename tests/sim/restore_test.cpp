@@ -104,7 +104,7 @@ class running_system {
 
   /// Replays in an order that is independent of the shards. Returns a description and the result of each replay.
   std::vector<std::string> replay_dead_letters() {
-    std::multimap<std::string, std::pair<actors::node*, std::uint64_t>> all;
+    std::multimap<std::string, std::pair<actors::shard*, std::uint64_t>> all;
     for (auto& n : nodes_)
       for (auto letter : n.node().dead_letters({})) {
         const auto id = letter.at("id").get<std::uint64_t>();

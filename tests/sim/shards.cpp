@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/journal_message.hpp"
+#include "actors/network/journal_message.hpp"
 #include "actors/supervision/services.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
 #include "storage/backup/restore/restore.hpp"
@@ -251,7 +251,7 @@ class unreplicated_shards final : public shard_site {
     m.node->start();
     for (auto n = std::min<std::size_t>(m.asks.size(), 4); n > 0; --n) carry_batch(m.asks[random_.below(m.asks.size())]);
   }
-  void carry(shard_id to, const std::function<void(actors::node&)>& take) {
+  void carry(shard_id to, const std::function<void(actors::shard&)>& take) {
     const auto arrive = [this, to, take] { take(machines_[to].node->node()); };
     if (is_troubled_ && random_.one_in(6)) {
       ++out_.lost;
@@ -279,9 +279,9 @@ class unreplicated_shards final : public shard_site {
     if (b.context == actors::ask_message::to_server &&
         actors::ask_message::decode(b.messages).items.front().is == actors::ask_message::kind::ask)
       machines_[b.to].asks.push_back(b);
-    carry(b.to, [this, b](actors::node& receiver) {
+    carry(b.to, [this, b](actors::shard& receiver) {
       receiver.receive_batch(
-          b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::node& sender) { sender.receive_receipt(r); }); });
+          b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::shard& sender) { sender.receive_receipt(r); }); });
     });
   }
 
@@ -566,7 +566,7 @@ class world {
         out_.found.expect(std::find(calls[who].begin(), calls[who].end(), one) != calls[who].end(), "call ", one.serial, " of ", who.first,
                           " was answered, and is gone");
   }
-  void check_chains(const std::vector<storage::journal_record>& journal, const actors::node& first_shard) {
+  void check_chains(const std::vector<storage::journal_record>& journal, const actors::shard& first_shard) {
     struct steps {
       std::int64_t calls = 0, charges = 0, connections = 0;
     };

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "actors/runtime/clock.hpp"
+#include "actors/execution/clock.hpp"
 
 namespace crema {
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/delivery.hpp"
+#include "actors/dispatch/delivery.hpp"
 
 namespace crema::actors {
 

@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/message_dispatcher.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
 #include "actors/transactions/locks/deadlocks.hpp"
 #include "actors/transactions/remote/remote_work.hpp"
 

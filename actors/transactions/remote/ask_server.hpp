@@ -9,11 +9,11 @@
 #include <functional>
 #include <vector>
 
-#include "actors/runtime/base_actor.hpp"
-#include "actors/runtime/message_batch.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
-#include "actors/runtime/span_recorder.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/dispatch/span_recorder.hpp"
+#include "actors/execution/base_actor.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {

@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "actors/runtime/context_status.hpp"
-#include "actors/runtime/directory.hpp"
-#include "actors/runtime/locator.hpp"
-#include "actors/runtime/message_dispatcher.hpp"
-#include "actors/runtime/record_clock.hpp"
-#include "actors/runtime/reference_data.hpp"
-#include "actors/runtime/shard_dependencies.hpp"
-#include "actors/runtime/span_recorder.hpp"
+#include "actors/dispatch/context_status.hpp"
+#include "actors/dispatch/directory.hpp"
+#include "actors/dispatch/locator.hpp"
+#include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/dispatch/span_recorder.hpp"
+#include "actors/journal/record_clock.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/reference/reference_data.hpp"
 
 namespace crema::actors {
 

@@ -139,7 +139,7 @@ void simulated_cluster::start(machine& m) {
   reap_process();
 }
 
-cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_ptr<storage::store> state, actors::node_dependencies parts,
+cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_ptr<storage::store> state, actors::shard_environment parts,
                                                         const actors::runtime_settings& settings) {
   auto& s = m.seats[settings.place.shard];
   parts.sink = s.actors.sink;
@@ -156,7 +156,7 @@ cluster::started_actors simulated_cluster::start_actors(machine& m, std::shared_
     m.life->join(s.commit);
     s.actors.die();
   };
-  return {{&s.actors.node(), [](actors::node*) {}}, stop_actors};
+  return {{&s.actors.node(), [](actors::shard*) {}}, stop_actors};
 }
 
 void simulated_cluster::end(machine& m) {

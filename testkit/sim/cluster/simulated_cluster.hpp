@@ -117,7 +117,7 @@ class simulated_cluster {
  private:
   void start(machine& m);
   cluster::member_dependencies parts_of(machine& m);
-  cluster::started_actors start_actors(machine& m, std::shared_ptr<storage::store> state, actors::node_dependencies parts,
+  cluster::started_actors start_actors(machine& m, std::shared_ptr<storage::store> state, actors::shard_environment parts,
                                        const actors::runtime_settings& settings);
   void end(machine& m);
   bool run_process(machine& m);

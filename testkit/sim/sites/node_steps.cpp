@@ -4,7 +4,7 @@
 #include <caf/scheduler/test_coordinator.hpp>
 #include <utility>
 
-#include "actors/runtime/inbox.hpp"
+#include "actors/dispatch/inbox.hpp"
 #include "actors/supervision/services.hpp"
 #include "storage/layout/layout.hpp"
 

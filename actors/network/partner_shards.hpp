@@ -1,0 +1,100 @@
+// Keeps a shard that has gone back in time apart from the others (docs/adr/0089). Thread-safe.
+//
+// Every message between shards has a stamp: the sender's lineage, and the last point of the receiver that the sender knows. A shard stores
+// what it knows of its partners with each commit. It takes nothing from a partner that lacks that point, and stops for good if it lacks a
+// point of its own.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "actors/dispatch/context_status.hpp"
+#include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/message_batch.hpp"
+#include "core/base/process/mutex.hpp"
+#include "storage/layout/lineage.hpp"
+
+namespace crema::actors {
+
+class partner_shards {
+ public:
+  /// Marks the batches of shard_recovery, which pass in every phase. No context has this id.
+  static constexpr stored_id recovery_context{stored_id_count + 7};
+  /// How long is_confirmed() waits for a partner that is silent.
+  static constexpr std::chrono::seconds confirmation_wait_max{2};
+
+  struct ports {
+    std::function<void(const message_batch&)> send;
+    std::function<bool(shard_id)> is_down;
+    std::function<void(const std::string& why)> on_gone_back;
+    std::function<void(shard_id)> on_refused;  ///< that partner must be told what this shard knows of it
+    bool awaits_confirmation = false;
+  };
+
+  /// Before any actor runs. Throws storage_error (outdated) if the shard has gone back in time.
+  partner_shards(const shard_dependencies& shared, const std::vector<context_status>& contexts, ports p);
+
+  /// Dropped unless this shard serves.
+  void send(message_batch b);
+  std::string stamp_for(shard_id to);
+  /// Whether a message with this stamp may be handled.
+  bool admit(shard_id from, std::string_view stamp);
+  /// For the batches of shard_recovery: as admit(), but also from a partner that is refused, and while this shard is recovering.
+  bool examine(shard_id from, std::string_view stamp);
+  storage::lineage known_of(shard_id partner);
+  storage::lineage own();
+  /// The contexts that number their aggregates. The others have the numbers that messages name, which may be hashes.
+  const std::vector<std::uint16_t>& numbering_contexts() const noexcept { return numbering_; }
+  /// Of those.
+  std::uint64_t highest_number() const;
+  /// On the journal's thread, for each commit.
+  void add_to(storage::transaction& commit);
+
+  bool serves() const noexcept { return phase_ == phase::serving; }
+  bool is_recovering() const noexcept { return phase_ == phase::recovering; }
+  /// It serves, and if it awaits confirmation, each partner has been heard, is down, or has had its time.
+  bool is_confirmed() const noexcept;
+  bool has_heard(shard_id partner) const noexcept { return (heard_ >> partner & 1U) != 0; }
+  /// `resumed_at`: where its journal goes on.
+  void end_recovery(std::uint64_t resumed_at);
+
+  /// The partners that a recovery waits for, as a bit each.
+  std::atomic<std::uint64_t> awaited{0};
+  /// Their names.
+  std::vector<std::string> awaited_names() const;
+
+ private:
+  enum class phase : std::uint8_t { serving, recovering, gone_back };
+  struct partner {
+    storage::lineage known;
+    std::size_t knows_run = 0;  // the index of this shard's run that it has last named. Stamps begin there
+    bool is_stored = true, has_new_runs = false;
+  };
+  enum class verdict : std::uint8_t { accepted, refused, dropped };
+
+  verdict read_stamp(shard_id from, std::string_view stamp);
+  void catch_up() REQUIRES(mutex_);
+  static bool learn(partner& p, const storage::lineage& presented);
+  void go_back(shard_id noticed_by);
+
+  const shard_dependencies shared_;
+  const std::vector<context_status>& contexts_;
+  const ports ports_;
+  std::vector<std::uint16_t> numbering_;
+  const std::uint64_t first_sequence_, run_;
+  const std::int64_t confirmed_at_ms_;
+  std::atomic<phase> phase_{phase::serving};
+  std::atomic<std::uint64_t> heard_;
+  mutable std::atomic<bool> is_confirmed_{false};
+
+  mutex mutex_;  // no callbacks under it
+  storage::lineage own_ GUARDED_BY(mutex_);
+  std::vector<partner> partners_ GUARDED_BY(mutex_);  // by shard
+  bool is_run_stored_ GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace crema::actors
