@@ -86,7 +86,7 @@ class backed_up_store {
 
 int main(int argc, char** argv) try {
   if (argc != 3) throw std::invalid_argument("usage: backup_day SOURCE WORK");
-  const fs::path work = argv[2], data = work / "data";
+  const fs::path work = argv[2], data = work / "data" / name_of_shard(0);
   directory_store source(argv[1], 0);
   const auto history = find_backup(source).value();
   const auto chain = history.shards().front().best_chain().value();
@@ -95,7 +95,7 @@ int main(int argc, char** argv) try {
   for (const auto& [part, key] : chain.part_keys) first_keys.push_back(folder + key);
   const auto named = std::ranges::find(chain.batches, chain.base.id, &commit_batch::base);
   for (auto batch = chain.batches.begin(); batch <= named; ++batch) first_keys.push_back(folder + batch->key());
-  download_backup(source, {first_keys, history.folder()}, data, {{}, {}, work / "cache"});
+  download_backup(source, {first_keys, history.folder()}, work / "data", {{}, {}, work / "cache"});
 
   std::optional<backed_up_store> node(std::in_place, data, work / "day", named->at_ms);
   std::uint64_t commits = 0;

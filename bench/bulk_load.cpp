@@ -26,6 +26,7 @@
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
 #include "core/base/text/text.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/node_store.hpp"
 #include "storage/queries/queries.hpp"
 
@@ -75,7 +76,8 @@ actors::runtime_settings settings_for_bulk() {
 
 class loader {
  public:
-  explicit loader(const std::string& directory) : disk_(storage::open_node_store(directory, {})), node_(parts(), settings_for_bulk()) {
+  explicit loader(const std::filesystem::path& directory)
+      : disk_(storage::open_node_store(directory / storage::name_of_shard(0), {})), node_(parts(), settings_for_bulk()) {
     node_.start();
   }
   ~loader() { node_.stop(); }

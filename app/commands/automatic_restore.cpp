@@ -56,7 +56,7 @@ std::optional<fs::path> automatic_restore::first_state(shard_id shard) {
   is_wanted_ = true;
   if (!has_ended(has_restored_)) return std::nullopt;
   if (!has_restored_.get()) return fs::path();
-  return storage::shards_in(restored_) == 0 ? restored_ : restored_ / storage::name_of_shard(shard);
+  return restored_ / storage::name_of_shard(shard);
 }
 
 void automatic_restore::watch(std::function<bool()> are_bootstrapped) {

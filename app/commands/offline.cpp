@@ -177,13 +177,18 @@ void add_formats_of_source(system_declaration& system, module_list modules, cons
 
 using storage::lacks_replica;
 
-// One shard may be verified by itself. What cannot be read is left to the report.
-void check_place(const storage::shard_set& all, std::size_t shard, const storage::store& data) try {
+// The data directory that a shard is verified in.
+struct shard_place {
+  const storage::shard_set* all = nullptr;  // null: the shard is verified by itself
+  std::size_t shard = 0;
+};
+
+// What cannot be read is left to the report.
+void check_place(const shard_place& place, const storage::store& data) try {
   const auto now = data.read();
-  if (all.has_shard_directories())
-    all.check(shard, *now);
-  else if (const auto in = storage::read_shard_position(*now); in.shards > 1)
-    std::cerr << "This is only shard " << in.shard << " of " << in.shards << ". The others are not checked.\n";
+  if (place.all != nullptr) return place.all->check(place.shard, *now);
+  const auto in = storage::read_shard_position(*now);
+  std::cerr << "This is only shard " << in.shard << " of " << in.shards << ". Give the data directory to check all of it.\n";
 } catch (const storage::storage_error& e) {
   if (e.code() != storage::storage_errc::corrupt) throw;
 }
@@ -198,8 +203,8 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
   return all;
 }
 
-void require_no_data(const std::filesystem::path& directory) {
-  if (std::filesystem::exists(directory / storage::data_file_name))
+void require_no_data(const std::filesystem::path& shard) {
+  if (std::filesystem::exists(shard / storage::data_file_name))
     storage::throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
 }
 
@@ -209,7 +214,6 @@ std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::p
   for (const auto& contexts : system.microservices)
     if (const auto own = directory / system.contexts[contexts.front()].name; std::filesystem::exists(own))
       storage::throw_format_error(own.string() + " exists already; choose a new or empty directory with --data");
-  if (shards == 1) return {directory};  // FROZEN: the only shard has no directory of its own
   require_no_data(directory);
   std::vector<std::filesystem::path> all;
   while (all.size() < shards) all.push_back(directory / storage::name_of_shard(all.size()));
@@ -250,8 +254,8 @@ void repeat_erasures(const std::vector<std::filesystem::path>& shards, const con
 }
 
 // Read-only verification must work on read-only media. A missing directory is a typing mistake, not a new store.
-int verify_shard(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all, std::size_t shard) {
-  const auto& directory = all.directories()[shard];
+int verify_shard(const system_catalog& systems, const cli::verify_options& options, const std::filesystem::path& directory,
+                 const shard_place& place) {
   const auto say = [&](const storage::verify_report& report) {
     std::cout << (options.json ? storage::to_json(report) : storage::to_text(report)) << std::flush;
     return report.clean() ? cli::ok : cli::failed;
@@ -264,15 +268,16 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
       throw storage::storage_error(storage::storage_errc::unsupported,
                                    "This data belongs to a cluster node, so its views cannot be rebuilt locally; verify without "
                                    "--rebuild-views.");
-    check_place(all, shard, *replica);
+    check_place(place, *replica);
     return say(storage::verify(*replica, system_of_data(systems, options.system, *replica), on_all_cores()));
   }
-  for (const auto& other : all.directories())  // a standalone node has all shards
+  for (const auto& other :
+       place.all != nullptr ? place.all->directories() : std::vector<std::filesystem::path>())  // a standalone node has all shards
     if (lacks_replica(other) && !storage::no_replica_marker.exists(other))
       storage::throw_format_error(other.string() + " is empty" + storage::recovery_advice());
   store_options.state.read_only = !options.rebuild_views;
   const auto store = storage::open_node_store(directory, store_options);
-  check_place(all, shard, *store);
+  check_place(place, *store);
   const auto system = system_of_data(systems, options.system, *store);
   return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system, on_all_cores())
                                    : storage::verify(*store, system, on_all_cores()));
@@ -427,13 +432,13 @@ int with_local_backup(const cli::restore_options& options, const std::function<i
 }
 
 int verify_directory(const system_catalog& systems, const cli::verify_options& options, const std::filesystem::path& directory) {
+  if (std::filesystem::exists(directory / storage::data_file_name)) return verify_shard(systems, options, directory, {});
   int result = cli::ok;
   const storage::shard_set all(directory);
   for (std::size_t s = 0; s < all.directories().size(); ++s) {
     const auto& shard = all.directories()[s];
-    if (all.has_shard_directories() && !options.json)
-      std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
-    if (!lacks_replica(shard)) result = std::max(result, verify_shard(systems, options, all, s));
+    if (!options.json) std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");
+    if (!lacks_replica(shard)) result = std::max(result, verify_shard(systems, options, shard, {&all, s}));
   }
   const bool has_all_shards = all.directories().size() > 1 && std::ranges::none_of(all.directories(), lacks_replica);
   return result == cli::ok && has_all_shards ? verify_across_shards(systems, options, all) : result;

@@ -37,7 +37,6 @@ namespace fs = std::filesystem;
 // The new files of all shards are made in a work directory, in a folder whose name says how far they are. Each step can be repeated.
 // FROZEN: docs/formats/README.md.
 constexpr auto recovery_work_name = ".recover", stage_making = "making", stage_ready = "ready", stage_placing = "placing";
-constexpr auto only_shard_name = "only";
 constexpr storage::marker_file drops_log_marker{"drops-log"};
 
 // What describes one data file, and so goes with it.
@@ -66,7 +65,7 @@ void move_if_present(const fs::path& from, const fs::path& to) {
 void replace_files(const fs::path& directory) {
   const storage::directory_lock lock(directory);
   const auto ready = directory / recovery_work_name / stage_ready, placing = directory / recovery_work_name / stage_placing;
-  const auto target_of = [&](const fs::path& made) { return made.filename() == only_shard_name ? directory : directory / made.filename(); };
+  const auto target_of = [&](const fs::path& made) { return directory / made.filename(); };
   const auto shards_of_stage = [](const fs::path& stage) {
     std::set<fs::path> all(fs::directory_iterator(stage), fs::directory_iterator{});
     all.erase(stage / drops_log_marker.name);
@@ -130,8 +129,7 @@ class shard_recovery {
   /// Prints what would be done, and throws if it must not be.
   void plan() {
     const auto found = static_cast<shard_id>(storage::shards_in(directory_));
-    for (shard_id s = 0; s < std::max<shard_id>(found, 1); ++s)
-      own_[s] = read_own_shard(found == 0 ? directory_ : directory_ / storage::name_of_shard(s), settings_.store);
+    for (shard_id s = 0; s < found; ++s) own_[s] = read_own_shard(directory_ / storage::name_of_shard(s), settings_.store);
     open_backup();
     if (!read_layout()) return plan_without_data();
     for (const auto shard : wanted_shards()) choose_source(shard);
@@ -144,14 +142,14 @@ class shard_recovery {
   /// Makes the new files. From its end on, replace_files() completes the recovery.
   void prepare() {
     const auto making = work_ / stage_making;
-    const auto folder_of = [&](shard_id s) { return making / (count_ == 1 ? only_shard_name : storage::name_of_shard(s)); };
+    const auto folder_of = [&](shard_id s) { return making / storage::name_of_shard(s); };
     fs::remove_all(making);
     storage::make_private_directories(making);
     const auto now = actors::system_clock().wall();
     for (const auto& [shard, source] : chosen_)
       if (source != nullptr) make_shard(*source, source != &own_[shard], folder_of(shard), now);
     for (const auto& [shard, own] : own_) {  // a replica that still waits for its first state cannot be verified without its log
-      const bool is_waiting = count_ > 1 && !own.is_used() && fs::exists(own.directory / storage::data_file_name);
+      const bool is_waiting = !own.is_used() && fs::exists(own.directory / storage::data_file_name);
       if (is_waiting && !is_log_needed_ && !storage::lacks_replica(own.directory)) storage::make_private_directories(folder_of(shard));
     }
     for (const auto& [shard, cluster] : set_aside_) {
@@ -159,8 +157,7 @@ class shard_recovery {
       if (cluster != 0) storage::no_replica_marker.write(folder_of(shard), cluster);
     }
     // A node takes a missing directory beside others for a lost shard.
-    for (shard_id s = 0; is_new_directory_ && count_ > 1 && s < count_; ++s)
-      storage::make_private_directories(directory_ / storage::name_of_shard(s));
+    for (shard_id s = 0; is_new_directory_ && s < count_; ++s) storage::make_private_directories(directory_ / storage::name_of_shard(s));
     if (!is_log_needed_) drops_log_marker.write(making);
     begins_empty_ ? storage::begin_empty_marker.write(directory_) : storage::begin_empty_marker.remove(directory_);
     storage::rename_durably(making, work_ / stage_ready);
@@ -206,9 +203,6 @@ class shard_recovery {
     storage::split_as_stored(system_, *with_latest_split(sample)->data->read());
     count_ = storage::read_shard_position(*sample->data->read()).shards;
     is_cluster_ = is_replica_source(*sample);
-    if ((count_ == 1) != (storage::shards_in(directory_) == 0) && !is_new_directory_)
-      storage::throw_format_error("the data have " + std::to_string(count_) + " shards, and " + directory_.string() +
-                                  " is not laid out so; give the node's data directory with --data, and its own backup");
     for (const auto& [shard, own] : own_)
       if (own.data) require_layout(own, shard);
     if (backup_ && own_[0].data) require_same_history();
@@ -476,6 +470,7 @@ class shard_recovery {
 int recover(const system_catalog& systems, const cli::recover_options& options) {
   const fs::path directory = options.settings.get_text("data.directory");
   storage::require_one_system(directory);
+  storage::refuse_shard_directory(directory);
   if (storage::has_backup(directory, 1))
     throw config::config_error("--data " + directory.string() + " is a backup; give it with --from, and the node's directory with --data");
   if (options.yes) storage::make_private_directories(directory);

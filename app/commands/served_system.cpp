@@ -27,6 +27,7 @@
 #include "storage/erasure/redaction.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/maintenance/maintenance.hpp"
+#include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/stored_schema.hpp"
 
@@ -85,13 +86,13 @@ storage::node_store_options store_options_of(const config::node_settings& s, con
 }
 
 // A node that joins no others would recreate a lost shard as empty. All shard directories are created before any data, so one that is
-// missing next to existing data was lost.
+// missing next to a log or to the data of another shard was lost.
 void require_all_shards(const std::filesystem::path& directory, const cluster::node_settings& c) {
   const auto is_own = [&c](const std::string& address) {
     return address == c.peer_connections.listen || address == c.peer_connections.advertise;
   };
   std::string missing;
-  bool has_data = false;
+  bool has_data = std::filesystem::exists(directory / storage::log_directory_name);
   for (shard_id shard = 0; shard < c.shards; ++shard) {
     const auto name = storage::name_of_shard(shard);
     has_data = has_data || std::filesystem::exists(directory / name / storage::data_file_name);
@@ -107,12 +108,8 @@ void require_all_shards(const std::filesystem::path& directory, const cluster::n
 // Changes nothing where there are data. A node that never got past its first start with another number begins anew.
 void require_shard_count(const std::filesystem::path& directory, const config::node_settings& s) {
   const auto found = storage::shards_in(directory);
-  const bool has_one = std::filesystem::exists(directory / storage::data_file_name);
-  if ((found == 0 && !has_one) || (s.cluster.shards == 1 ? found == 0 : found == s.cluster.shards && !has_one)) return;
+  if (found == 0 || found == s.cluster.shards) return;
   const auto stored = cluster::stored_shard_count(directory, s.store);
-  if (has_one && (found > 0 || stored > 1))
-    throw config::config_error((directory / storage::data_file_name).string() +
-                               " belongs to one of several shards. Set data.directory to the directory that has only shard-0, shard-1, …");
   if (stored == s.cluster.shards) return;
   if (stored != 0 && !s.cluster.contexts.empty())
     throw config::config_error(
@@ -125,25 +122,26 @@ void require_shard_count(const std::filesystem::path& directory, const config::n
                                ", and cluster.shards is " + std::to_string(s.cluster.shards) +
                                with_program_name(". Set cluster.shards back; only 'crema restore --shards' changes the number"));
   const storage::directory_lock lock(directory);
-  if (has_one) storage::write_contents(directory, {});
-  storage::remove_file(directory / storage::data_file_name);
+  std::filesystem::remove_all(directory / storage::log_directory_name);
   for (auto shard = found; shard-- > 0;) std::filesystem::remove_all(directory / storage::name_of_shard(shard));
 }
 
-std::filesystem::path directory_of(const config::node_settings& s, const std::string& system_prefix) {
+std::filesystem::path directory_of(const config::node_settings& s, const std::string& system_prefix, bool must_exist) {
   auto directory = std::filesystem::path(s.data_directory) / system_prefix;
   if (storage::has_backup(directory, 1))
     throw config::config_error(directory.string() +
                                with_program_name(" is a backup; create a data directory from it with 'crema restore ") +
                                directory.string() + " --data NEW'");
+  storage::refuse_shard_directory(directory);
+  if (must_exist && storage::shards_in(directory) == 0)
+    throw config::config_error("there is no crema data in " + directory.string() + "; give the right directory, or restore a backup");
   require_shard_count(directory, s);
-  if (s.cluster.shards > 1) require_all_shards(directory, s.cluster);
+  require_all_shards(directory, s.cluster);
   return directory;
 }
 
 std::vector<std::filesystem::path> shard_directories_of(const config::node_settings& s, const std::string& system_prefix) {
   const auto directory = std::filesystem::path(s.data_directory) / system_prefix;
-  if (s.cluster.shards == 1) return {directory};  // FROZEN: the only shard has no directory of its own
   std::vector<std::filesystem::path> all;
   while (all.size() < s.cluster.shards) all.push_back(directory / storage::name_of_shard(all.size()));
   return all;
@@ -152,7 +150,7 @@ std::vector<std::filesystem::path> shard_directories_of(const config::node_setti
 std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const config::node_settings& s, const system_declaration& system) {
   // A node of a microservice fills only the buffers of its own shards, and that of the coordination shard.
   const auto filled = std::min(shards_per_microservice(system, s.cluster.shards) + 1, s.cluster.shards);
-  std::vector<std::shared_ptr<storage::commit_buffer>> all(s.backup.url.empty() ? 0 : shard_directories_of(s, {}).size());
+  std::vector<std::shared_ptr<storage::commit_buffer>> all(s.backup.url.empty() ? 0 : s.cluster.shards);
   for (auto& buffer : all) buffer = std::make_shared<storage::commit_buffer>(cluster::share_of(s.backup.buffer_bytes, filled, 16U << 20U));
   return all;
 }
@@ -288,7 +286,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   const auto& settings = s.settings;
   const bool is_standalone = settings.cluster.node.empty();
   cluster::member_dependencies p;
-  p.directory = directory_of(settings, system_prefix);
+  p.directory = directory_of(settings, system_prefix, must_exist);
   p.cluster = settings.cluster;
   p.store = store_options_of(settings, s.system, must_exist, shared);
   p.runtime = runtime_settings_of(settings);
@@ -301,7 +299,7 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   p.node.kill_process = kill_this_process;
   p.node.on_failure = failure_handler(s.system, shared);
   p.node.threads = std::make_shared<actors::actor_threads>(s.system, p.runtime.threads, p.cluster.shards);
-  if (!is_standalone || p.cluster.shards > 1) p.env = cluster::make_system_environment(p.node.threads->journals);
+  p.env = cluster::make_system_environment(p.node.threads->journals);
   p.version = CREMA_VERSION;
   p.make_copy = s.adapters.make_copy;
   p.recent_commits = s.recent_commits;

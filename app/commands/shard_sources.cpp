@@ -83,11 +83,11 @@ backup_shards::backup_shards(const offsite::backup_settings& from, storage::node
 
 shard_source& backup_shards::of(shard_id shard) {
   if (const auto known = downloaded_.find(shard); known != downloaded_.end()) return known->second;
-  const auto to = work_ / ("backup-" + std::to_string(shard));
+  const auto to = work_ / storage::name_of_shard(shard);
   if (shard >= history_.value().shards().size()) storage::throw_format_error("the backup has no " + storage::name_of_shard(shard));
   std::filesystem::remove_all(to);
   const auto download = storage::download_backup(
-      objects_, *history_, to,
+      objects_, *history_, work_,
       {options_, {}, work_ / "objects", {storage::progress_to_stderr, process::available_cores()}, offsite::parallel_requests, shard});
   auto& stored =
       downloaded_[shard] = {to, open_state_to_read(to, options_), {}, "the changes after " + to_iso_text(download.until()) + ", if any"};

@@ -44,13 +44,7 @@ started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors
   return {node, [node] { node->stop(); }};
 }
 
-std::unique_ptr<member> make_member(const member_dependencies& p) {
-  if (p.cluster.shards > 1) return std::make_unique<sharded_member>(p);
-  // The same shard_member, without the router, for speed. Its directory and its cluster's name are FROZEN.
-  auto only = shard_member::parts::of_node(p, transport_factory_of(p, p.cluster.name));
-  if (p.make_copy) only.node.copy = p.make_copy({});
-  return std::make_unique<shard_member>(std::move(only));
-}
+std::unique_ptr<member> make_member(const member_dependencies& p) { return std::make_unique<sharded_member>(p); }
 
 void remember_shared_settings(const std::filesystem::path& directory, const transport_settings& settings) {
   const auto file = directory / "shared-settings";  // FROZEN: docs/formats/README.md
@@ -92,8 +86,8 @@ shard_id stored_shard_count(const std::filesystem::path& directory, storage::nod
   store.filter_bytes = 0;
   const auto found = static_cast<shard_id>(storage::shards_in(directory));
   bool is_used = false;
-  for (shard_id shard = 0; shard < std::max<shard_id>(found, 1); ++shard) {
-    const auto of_shard = found == 0 ? directory : directory / storage::name_of_shard(shard);
+  for (shard_id shard = 0; shard < found; ++shard) {
+    const auto of_shard = directory / storage::name_of_shard(shard);
     const bool has_old_replica = fs::exists(of_shard / "removed") || fs::exists(of_shard / "differing");
     is_used = is_used || has_old_replica || storage::no_replica_marker.exists(of_shard);
     const auto contents = storage::read_contents(of_shard);
@@ -105,7 +99,7 @@ shard_id stored_shard_count(const std::filesystem::path& directory, storage::nod
     if (now->get(storage::table::meta, "format")) return storage::read_shard_position(*now).shards;
     is_used = is_used || has_joined_cluster(*now);
   }
-  return is_used ? std::max<shard_id>(found, 1) : 0;
+  return is_used ? found : 0;
 }
 
 replica_dependencies replica_dependencies_of(const std::filesystem::path& directory, const storage::node_store_options& store) {

@@ -35,7 +35,7 @@ standalone_node::local_shard::local_shard(std::shared_ptr<storage::store> data, 
 standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
   const auto count = p.cluster.shards;
   auto options = p.store;
-  if (count > 1) {
+  {
     lock_.emplace(p.directory);
     options = share_of_shard(with_shared_parts(p.store, p.directory, *env_), count, count);
     log_ = options.log.node_log;
@@ -56,8 +56,7 @@ standalone_node::standalone_node(const member_dependencies& p) : env_(p.env) {
     }
     if (p.make_copy) parts.copy = p.make_copy(runtime.place);
     if (!p.recent_commits.empty()) options.log.recent_commits = p.recent_commits.at(shard);
-    auto data =
-        p.wrap_store(storage::open_node_store(count > 1 ? p.directory / storage::name_of_shard(shard) : p.directory, options), parts);
+    auto data = p.wrap_store(storage::open_node_store(p.directory / storage::name_of_shard(shard), options), parts);
     parts.store = data.get();
     auto& added = shards_.emplace_back(std::move(data), std::move(parts), runtime);
     if (levelling_)

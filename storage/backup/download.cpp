@@ -176,8 +176,7 @@ bool has_backup(const std::filesystem::path& directory, int levels) {
   std::error_code unreadable;
   if (std::filesystem::exists(directory / unfinished_backup_name, unreadable))
     throw_format_error("the backup in " + directory.string() + " was not finished; make another one, or use an older one");
-  const auto has_data = [&](const std::filesystem::path& p) { return std::filesystem::exists(p / data_file_name, unreadable); };
-  return !has_data(directory) && !has_data(directory / name_of_shard(0)) && has_history_within(directory, levels);
+  return !std::filesystem::exists(directory / name_of_shard(0) / data_file_name, unreadable) && has_history_within(directory, levels);
 }
 
 std::optional<stored_history> find_backup(object_store& in, const std::string& folder) { return current_history(list_to_end(in, folder)); }
@@ -191,9 +190,8 @@ downloaded_backup download_backup(object_store& from, const stored_history& hist
   fetch(from, keys, options);
   progress_meter progress(options.job, "applying the commits", keys.size());
   downloaded_backup result;
-  for (std::size_t s = 0, objects = 0; const auto& shard : shards) {
-    if (shard.write(shards.size() > 1 ? to / name_of_shard(s++) : to, [&] { progress.reach(objects++); }) > shards.size() &&
-        !options.only_shard)
+  for (std::size_t s = options.only_shard.value_or(0), objects = 0; const auto& shard : shards) {
+    if (shard.write(to / name_of_shard(s++), [&] { progress.reach(objects++); }) > shards.size() && !options.only_shard)
       throw_format_error("the backup is not complete: " + name_of_shard(shards.size()) +
                          " is missing; copy all of it again, or use another");
     result.is_single = result.is_single || shard.is_single();

@@ -16,14 +16,16 @@ namespace crema::storage {
 /// Whether the directory of a shard says that its data are on other nodes, or has yet to get any.
 bool lacks_replica(const std::filesystem::path& shard);
 
+/// Throws storage_error (format) if `directory` is that of a single shard, instead of the data directory above it.
+void refuse_shard_directory(const std::filesystem::path& directory);
+
 class shard_set {
  public:
-  /// Opens no data file. Throws storage_error (format) where a shard is missing before another.
+  /// Opens no data file. Throws storage_error (format) if the directory has no shards, or a shard is missing before another.
   explicit shard_set(const std::filesystem::path& directory);
 
-  /// Of its shards, in order; the directory itself where it has none.
+  /// Of its shards, in order.
   const std::vector<std::filesystem::path>& directories() const noexcept { return directories_; }
-  bool has_shard_directories() const noexcept { return has_shard_directories_; }
   /// Throws storage_error (format) where the data of directories()[shard] belong elsewhere, or name shards that are missing.
   void check(std::size_t shard, const snapshot& data) const;
   /// Opens a shard to read, and checks it.
@@ -31,7 +33,6 @@ class shard_set {
 
  private:
   std::vector<std::filesystem::path> directories_;
-  bool has_shard_directories_ = false;
 };
 
 /// Throws storage_error (format) unless `data` are this shard of so many. `name` is what the message calls them.

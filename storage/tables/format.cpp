@@ -155,7 +155,6 @@ shard_position read_shard_position(const snapshot& s) {
 }
 
 void put_shard_position(transaction& tx, shard_position in) {
-  if (in.shards == 1) return;  // FROZEN: no position means shard 0 of 1
   tx.put(table::meta, "shard", number_key(in.shard));
   tx.put(table::meta, "shards", number_key(in.shards));
 }

@@ -89,7 +89,7 @@ def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     node = make_node()
     place(node)
     node.stop()
-    data = node.data / "data.mdb"
+    data = node.data / "shard-0" / "data.mdb"
     kept = data.read_bytes()
     data.write_bytes(b"")
     assert "is empty: its contents are lost; 'crema recover' shows" in refused(node)
@@ -102,6 +102,25 @@ def test_an_empty_or_missing_data_file_is_not_a_new_system(make_node):
     data.write_bytes(kept)
     node.start()
     assert total(node, "orders") == 1
+
+
+def test_a_lost_shard_is_not_a_new_system(make_node):
+    node = make_node()
+    place(node)
+    node.stop()
+    assert {"shard-0", "log"} <= {entry.name for entry in node.data.iterdir()}
+    shutil.rmtree(node.data / "shard-0")
+    assert "lacks shard-0; 'crema recover' shows" in refused(node)
+
+
+def test_the_directory_of_a_single_shard_is_only_verified(make_node, tmp_path):
+    node = make_node()
+    place(node)
+    node.stop()
+    node.data /= "shard-0"
+    for error in (refused(node), run("recover", "--data", node.data).stderr, run("restore", node.data, "--data", tmp_path / "restored").stderr):
+        assert f"{node.data} is the directory of a single shard" in error
+    run_ok("verify", "--data", node.data)
 
 
 def test_a_first_start_that_was_killed_can_be_repeated_with_another_number_of_shards(make_node):
@@ -121,8 +140,8 @@ def test_copies_taken_while_the_node_writes_are_whole_or_refused(make_node, tmp_
         for n in range(8):
             before = orders.placed
             copy = make_node(name=f"copy{n}", started=False)
-            copy.data.mkdir()
-            copy_slowly(node.data / "data.mdb", copy.data / "data.mdb")
+            (copy.data / "shard-0").mkdir(parents=True)
+            copy_slowly(node.data / "shard-0" / "data.mdb", copy.data / "shard-0" / "data.mdb")
             copies.append((copy, before))
             orders.await_placed(before + 21)
     node.stop()
@@ -161,12 +180,12 @@ def test_a_killed_nodes_copy_with_damaged_pages_is_refused_with_the_place(make_n
     place(node)
     barrier(node)
     node.kill9()
-    size = len((node.data / "data.mdb").read_bytes().rstrip(b"\0"))
+    size = len((node.data / "shard-0" / "data.mdb").read_bytes().rstrip(b"\0"))
     tried = 0
     for page in range(2, size // 4096):
         copy = make_node(name=f"copy{page}", started=False)
         shutil.copytree(node.data, copy.data)
-        with open(copy.data / "data.mdb", "r+b") as file:
+        with open(copy.data / "shard-0" / "data.mdb", "r+b") as file:
             file.seek(page * 4096)
             file.write(bytes(4096))
         damaged = json.loads(run("verify", "--data", copy.data, "--json").stdout)
@@ -201,7 +220,7 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
 
     def killed_once_begun(data):
         with subprocess.Popen([BINARY, "restore", source, "--data", data], stdout=subprocess.DEVNULL) as process:
-            await_path(data / "contents")
+            await_path(data / "shard-0" / "contents")
             process.kill()
 
     whole_s = DEADLINE_S
@@ -215,7 +234,7 @@ def test_what_was_being_made_when_its_maker_was_killed_is_refused_until_it_is_wh
             killed_at(rng.random(), "restore", source, "--data", target.data)
         if not target.data.exists():
             continue
-        why = start_or_refusal(target) if (target.data / "contents").exists() else None
+        why = start_or_refusal(target) if (target.data / "shard-0" / "contents").exists() else None
         if why is None and target.process is not None:
             target.stop()
             assert total_of(target.data) == placed
@@ -267,7 +286,7 @@ def test_a_directory_is_of_one_system_or_of_several(make_node):
     assert "holds several systems" in refused(alone)
     several.stop()
     assert "holds several systems" in refused(alone)
-    assert not (several.data / "data.mdb").exists()
+    assert not (several.data / "shard-0").exists()
     said = run("verify", "--data", several.data)
     assert said.returncode == 1 and "holds several systems" in said.stderr
     shutil.rmtree(several.data / "hotel")
@@ -360,4 +379,4 @@ def test_half_a_backup_is_not_one(tmp_path):
     for arguments in (["verify", "--data", half], ["restore", half, "--data", tmp_path / "restored"]):
         said = run(*arguments)
         assert said.returncode == 1 and "was not finished" in said.stderr
-    assert not pathlib.Path(tmp_path / "restored" / "data.mdb").exists()
+    assert not pathlib.Path(tmp_path / "restored" / "shard-0" / "data.mdb").exists()

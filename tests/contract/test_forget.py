@@ -130,7 +130,7 @@ def test_a_restore_of_an_older_backup_forgets_him_again(with_orders, tmp_path):
     forget(with_orders, f"phoneNumber={HIS}")
     back_up(with_orders, tmp_path / "newer")
     assert files_with(tmp_path / "backup", HIS_DIGITS) and not files_with(tmp_path / "newer", HIS_DIGITS)
-    ways = [["backup"], ["backup", "--replay"], ["backup", "--shards", 2], ["archived", "--erasures", with_orders.data / "erasures"], ["newer", "--shards", 2]]
+    ways = [["backup"], ["backup", "--replay"], ["backup", "--shards", 2], ["archived", "--erasures", with_orders.data / "shard-0" / "erasures"], ["newer", "--shards", 2]]
     for number, (backup, *options) in enumerate(ways):
         data = tmp_path / f"restored-{number}"
         said = run("restore", tmp_path / backup, "--data", data, *options, "--set", f"data.logSegmentBytes={1 << 20}")

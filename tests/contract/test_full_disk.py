@@ -98,7 +98,7 @@ def test_a_start_on_a_full_disk_ends_with_a_sentence(small_disk):
 def test_a_newcomers_directory_takes_little_of_the_disk(make_node):
     node = make_node()
     place(node)
-    data = node.data / "data.mdb"
+    data = node.data / "shard-0" / "data.mdb"
     assert data.stat().st_blocks * 512 <= 80 * MIB
     node.stop()
     assert data.stat().st_blocks * 512 <= data.stat().st_size + MIB < 4 * MIB
@@ -111,4 +111,4 @@ def test_a_backup_has_nothing_reserved(make_node, tmp_path):
     assert node.post("/actuator/backup", json={"directory": str(copy)}).status_code == 200
     assert sum(file.stat().st_blocks for file in copy.rglob("*")) * 512 < 4 * MIB
     assert run("restore", copy, "--data", tmp_path / "restored").returncode == 0
-    assert (tmp_path / "restored" / "data.mdb").stat().st_blocks * 512 < 4 * MIB
+    assert (tmp_path / "restored" / "shard-0" / "data.mdb").stat().st_blocks * 512 < 4 * MIB

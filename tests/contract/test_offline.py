@@ -29,7 +29,7 @@ def cut(data, tmp_path):
     """The data file of a backup, truncated to 80 %. Removing only the last pages might lose nothing, because they may be free."""
     copy = tmp_path / "cut"
     unpack(data.parent / "backup", copy)
-    file = copy / "data.mdb"
+    file = copy / "shard-0" / "data.mdb"
     os.truncate(file, file.stat().st_size * 80 // 100)
     return copy
 
@@ -52,10 +52,10 @@ def test_verify_of_a_cut_file_as_json(cut):
 
 
 def test_verify_of_a_cut_file_that_is_to_be_mended_writes_nothing(cut):
-    before = (cut / "data.mdb").read_bytes()
+    before = (cut / "shard-0" / "data.mdb").read_bytes()
     said = run("verify", "--rebuild-views", "--data", cut)
     assert said.returncode == 1 and "FAULT: Page " in said.stdout, said.stderr
-    assert (cut / "data.mdb").read_bytes() == before
+    assert (cut / "shard-0" / "data.mdb").read_bytes() == before
 
 
 def test_verify_of_a_whole_directory_as_json(data):
@@ -69,7 +69,7 @@ def test_verify_of_a_whole_directory_as_json(data):
 def test_a_file_cut_anywhere_ends_with_a_word(data, tmp_path, per_mille):
     copy, to = tmp_path / "copy", tmp_path / "to"
     unpack(data.parent / "backup", copy)
-    os.truncate(copy / "data.mdb", (copy / "data.mdb").stat().st_size * per_mille // 1000)
+    os.truncate(copy / "shard-0" / "data.mdb", (copy / "shard-0" / "data.mdb").stat().st_size * per_mille // 1000)
     verified = run("verify", "--data", copy)
     assert verified.returncode == 1
     assert verified.stdout.startswith("FAULT: Page ") or verified.stderr.startswith("crema: "), (verified.stdout, verified.stderr)
@@ -121,12 +121,12 @@ def test_a_dry_run_says_what_a_restore_does_and_writes_nothing(data, tmp_path):
 
 def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
     """Overwrites each page in turn. If the report says that the journal is readable, a restore recovers everything."""
-    whole = (data / "data.mdb").read_bytes().rstrip(b"\0")
+    whole = (data / "shard-0" / "data.mdb").read_bytes().rstrip(b"\0")
     tried = restored = 0
     for page in range(2, len(whole) // 4096, 5):
         copy = tmp_path / f"page{page}"
         shutil.copytree(data, copy)
-        with open(copy / "data.mdb", "r+b") as file:
+        with open(copy / "shard-0" / "data.mdb", "r+b") as file:
             file.seek(page * 4096)
             file.write(bytes(4096))
         report = json.loads(run("verify", "--data", copy, "--json").stdout)
@@ -168,8 +168,8 @@ def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):
     assert segment.read_bytes() == spoilt and sorted(node.data.rglob("*")) == before
 
     said = run("recover", "--yes", "--data", node.data)
-    assert said.returncode == 0 and str(node.data / "replaced") in said.stdout, said
-    assert (node.data / "replaced" / "log" / segment.name).read_bytes() == spoilt
+    assert said.returncode == 0 and str(node.data / "shard-0" / "replaced") in said.stdout, said
+    assert (node.data / "shard-0" / "replaced" / "log" / segment.name).read_bytes() == spoilt
     assert "clean" in run("verify", "--data", node.data).stdout
     node.start()
     kept = node.get("/orders").json()["page"]["totalElements"]

@@ -68,16 +68,16 @@ def test_one_node(original, make_node, options):
     backup, expected = original
     node = make_node(started=False)
     assert "because" not in restore(backup, node.data, *options)
-    assert (b"history/" in (node.data / "data.mdb").read_bytes()) == (not options)  # only a copy notes where the old history ended
+    assert (b"history/" in (node.data / "shard-0" / "data.mdb").read_bytes()) == (not options)  # only a copy notes where the old history ended
     check_goes_on(node.start(), *expected)
 
 
 def test_damaged_derived_data_are_derived_again(original, make_node, tmp_path):
     backup, expected = original
-    file = unpack(backup, tmp_path / "damaged") / "data.mdb"
+    file = unpack(backup, tmp_path / "damaged") / "shard-0" / "data.mdb"
     file.write_bytes(file.read_bytes().replace(b"checkpoint/", b"checkpoint."))
     node = make_node(started=False)
-    assert "replayed, because the backup is damaged" in restore(file.parent, node.data)
+    assert "replayed, because the backup is damaged" in restore(tmp_path / "damaged", node.data)
     check_goes_on(node.start(), *expected)
 
 

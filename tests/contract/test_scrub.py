@@ -11,7 +11,7 @@ def test_a_flipped_bit_is_found_while_the_node_serves_what_is_whole(make_node):
     whole, spoilt = place(node), place(node, product=product)
     barrier(node)
     node.stop()
-    data = node.data / "data.mdb"
+    data = node.data / "shard-0" / "data.mdb"
     content = data.read_bytes()
     in_row = bytes([0x76, 0xF7, len(product)]) + product.encode()  # as the field productName: the report's index has the name, too
     assert in_row in content

@@ -46,7 +46,7 @@ def test_an_unfit_leader_gives_way_until_it_is_fit_again(cluster):
 def test_a_damaged_leader_is_rebuilt(cluster):
     damaged = cluster.leader()
     insist(damaged, "fault", "add", "node", "--kind", "damage")
-    wait_until(lambda: (damaged.data / "differing").exists() and damaged.is_ready(), "a new replica")
+    wait_until(lambda: (damaged.data / "shard-0" / "differing").exists() and damaged.is_ready(), "a new replica")
     cluster.wait_for_members(cluster.nodes)
 
 

@@ -20,7 +20,7 @@ def test_a_damaged_data_file_is_replaced_by_its_own_backup_and_by_no_other(make_
     assert "Another process" in recover(node).stderr
     node.stop()
     assert "is of another history" in recover(node, "--from", tmp_path / "other").stderr
-    data = node.data / "data.mdb"
+    data = node.data / "shard-0" / "data.mdb"
     data.write_bytes(data.read_bytes().replace(b"01055555555", b"01055555554"))
     assert "crema restore --replay" in recover(node).stderr
     assert not (node.data / ".recover").exists()
@@ -34,11 +34,11 @@ def test_an_erasure_that_the_backup_lacks_is_reported_and_deletes_the_former_fil
     back_up(node, tmp_path / "backup")
     run("forget", "phoneNumber=01055555555", "--url", node.base, check=True)
     node.stop()
-    (node.data / "data.mdb").write_bytes(b"")
+    (node.data / "shard-0" / "data.mdb").write_bytes(b"")
     assert "loses: the erasure" in recover(node, "--from", tmp_path / "backup").stdout
-    assert (node.start().data / "replaced").exists()
+    assert (node.start().data / "shard-0" / "replaced").exists()
     run("forget", "phoneNumber=01055555555", "--url", node.base, check=True)
-    assert not (node.data / "replaced").exists()
+    assert not (node.data / "shard-0" / "replaced").exists()
 
 
 def test_one_reverted_shard_comes_back_from_the_continuous_backup_which_then_goes_on(make_node, tmp_path):
@@ -68,14 +68,14 @@ def test_an_interrupted_recovery_keeps_the_node_from_starting_and_is_finished_by
     node.stop()
     assert recover(node).returncode == 0
     # Puts the files back to where they are halfway through that stage.
-    made = node.data / ".recover" / stage / "only"
+    made = node.data / ".recover" / stage / "shard-0"
     made.mkdir(parents=True)
     for name in ("contents", "replaced", *["data.mdb"] * (stage == "ready")):
-        (node.data / name).rename(made / name)
+        (node.data / "shard-0" / name).rename(made / name)
     if stage == "ready":
-        (made / "replaced" / "contents").rename(node.data / "contents")
+        (made / "replaced" / "contents").rename(node.data / "shard-0" / "contents")
     with pytest.raises(AssertionError, match="was interrupted; run 'crema recover --yes' again"):
         node.start()
     assert "An earlier recovery was interrupted" in recover(node).stdout
     assert total(node.start(), "orders") == 1
-    assert {"data.mdb", "contents"} <= {file.name for file in (node.data / "replaced").iterdir()}
+    assert {"data.mdb", "contents"} <= {file.name for file in (node.data / "shard-0" / "replaced").iterdir()}

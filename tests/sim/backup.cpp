@@ -184,7 +184,7 @@ class backup_check {
     std::vector<storage::backup_scheduler::source> shards;
     for (shard_id shard = 0; shard < shards_; ++shard) {
       auto& host = m.member->host(shard);
-      const auto directory = cluster_.directory_of(m) / (shards_ > 1 ? storage::name_of_shard(shard) : "");
+      const auto directory = cluster_.directory_of(m) / storage::name_of_shard(shard);
       shards.push_back({host.state(), *backup.commits[shard], directory, [&host] { return host.leads(); }});
     }
     const auto clock = std::bind_front(&backup_check::clock_ms, this);

@@ -366,9 +366,7 @@ class liveness_check {
       live(5s);
     change_others(node_change::add);
   }
-  std::filesystem::path first_replica_of(const machine& m) const {
-    return cluster_.directory_of(m) / (shape_.shards > 1 ? storage::name_of_shard(0) : "");
-  }
+  std::filesystem::path first_replica_of(const machine& m) const { return cluster_.directory_of(m) / storage::name_of_shard(0); }
   void await_rebuild_of(const machine& m) {
     const auto set_aside = first_replica_of(m) / "differing";
     await("a rebuild", [&] { return std::filesystem::exists(set_aside); });

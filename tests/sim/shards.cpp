@@ -414,8 +414,7 @@ class replicated_shards final : public shard_site {
     return all;
   }
   std::unique_ptr<storage::store> open_shard(const std::filesystem::path& directory, shard_id shard) const {
-    return storage::open_state_store(shards_ > 1 ? directory / storage::name_of_shard(shard) : directory,
-                                     simulated_cluster::store_options());
+    return storage::open_state_store(directory / storage::name_of_shard(shard), simulated_cluster::store_options());
   }
 
   // The first node bootstraps a cluster from restored data, as described in docs/cluster.md.

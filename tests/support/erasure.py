@@ -30,9 +30,9 @@ def unpacked(data):
 
 
 def unpack(backup, to):
-    """Writes the data file of a single backup of one shard, as a restore does first, and returns its directory."""
-    to.mkdir()
-    (to / "data.mdb").write_bytes(b"".join(next(unpacked(part.read_bytes())) for part in sorted(backup.glob("*/shard-0/bases/[!~]*"))))
+    """Writes the data file of a single backup of one shard, as a restore does first, and returns the data directory."""
+    (to / "shard-0").mkdir(parents=True)
+    (to / "shard-0" / "data.mdb").write_bytes(b"".join(next(unpacked(part.read_bytes())) for part in sorted(backup.glob("*/shard-0/bases/[!~]*"))))
     return to
 
 

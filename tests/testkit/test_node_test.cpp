@@ -55,7 +55,7 @@ TEST_CASE("kit: given a backup, then a node continues from its last record, and 
   original.pass_time(1000h);
   original.run_until_idle();
   REQUIRE_FALSE(original.ask("order", {}, one_seat).refused);
-  original.disk()->copy_to(directory.path / "copy", {});
+  original.disk()->copy_to(directory.path / "copy" / "shard-0", {});
   std::filesystem::create_directory(backup);
   storage::directory_store objects(backup, 0);
   storage::store_copies(directory.path / "copy", objects, {}, 1, 1, {}, {});

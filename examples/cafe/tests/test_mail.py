@@ -115,7 +115,7 @@ def test_forgotten_guests_are_in_no_file_and_no_answer_and_get_no_mail(post_offi
     barrier(node)
     assert len(box.mails) == 3 and node.get("/actuator/deadletters").json()
     receipts = all_rows(node.restart(), "receipts")
-    assert all("data.mdb, unpacked" in files_with(node.data, text) for text in theirs)
+    assert all("shard-0/data.mdb, unpacked" in files_with(node.data, text) for text in theirs)
     assert answers_with(node, *theirs) >= {"/orders/1", "/drinks/1", "/mypages/3", "/events"}
 
     forget(node, "drink/1", "email=nobody.kimberly@example.com")

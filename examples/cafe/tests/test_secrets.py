@@ -45,7 +45,7 @@ def test_no_secret_is_stored_logged_or_shown(make_node, sandbox, tmp_path, provi
     assert b"KeyFile" in shown["explain"]
     assert run("backup", tmp_path / "backup", "--url", node.base, binary=CAFE).returncode == 0
     node.kill9()
-    files = [node.output, *node.data.rglob("*"), unpack(tmp_path / "backup", tmp_path / "unpacked") / "data.mdb"]
+    files = [node.output, *node.data.rglob("*"), unpack(tmp_path / "backup", tmp_path / "unpacked") / "shard-0" / "data.mdb"]
     shown.update({file: file.read_bytes() for file in files if file.is_file()})
     # The journal is compressed. The request that waits in the outbox is not, and shows that this search can find a header.
     assert any(b"Idempotency-Key" in content for where, content in shown.items() if str(where).startswith(str(tmp_path / "unpacked")))

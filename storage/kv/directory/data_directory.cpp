@@ -170,7 +170,7 @@ void directory_lock::lock_to_read(const fs::path& directory) {
 
 multi_system_directory::multi_system_directory(const fs::path& directory) : directory_(made(directory)), lock_(directory_) {
   const auto found = read_contents(directory_);
-  if (found ? !found->several : fs::exists(directory_ / data_file_name))
+  if (found ? !found->several : shards_in(directory_) > 0 || fs::exists(directory_ / data_file_name))
     throw_format_error("the data directory " + directory_.string() +
                        " holds one system; serve that one without --all, or choose another directory with --data");
   contents_ = found.value_or(directory_contents{true, directory_state::whole, {}});

@@ -295,7 +295,7 @@ void simulated_cluster::compare_replicas() {
     const auto expected = common_rows(leader(shard)->member->host(shard).state());
     for (auto& m : machines_) {
       if (!m.is_up()) continue;  // already reported
-      const auto directory = plan_.shards > 1 ? directory_of(m) / storage::name_of_shard(shard) : directory_of(m);
+      const auto directory = directory_of(m) / storage::name_of_shard(shard);
       auto& host = m.member->host(shard);
       // A divergent replica repairs itself, and leaves this evidence.
       const bool differs =

@@ -167,11 +167,12 @@ class site_of_cluster final : public site {
       return start(std::move(state), std::move(parts), settings);
     };
     if (plan_.broken == canary::answer_before_sync) cluster_.disk().ignore_syncs();
-    if (!std::filesystem::exists(p.directory / storage::data_file_name)) return;
+    const auto first_shard = p.directory / storage::name_of_shard(0);
+    if (!std::filesystem::exists(first_shard / storage::data_file_name)) return;
     // LMDB trusts its pages, and reads past the end of the file if ignored syncs have lost some.
-    if (plan_.broken == canary::answer_before_sync) storage::require_intact_pages(p.directory, "The disk lies");
+    if (plan_.broken == canary::answer_before_sync) storage::require_intact_pages(first_shard, "The disk lies");
     if (plan_.broken == canary::vote_after_amnesia && random_.one_in(3))
-      forget_all_but_id(cluster::replica_dependencies_of(p.directory, p.store));
+      forget_all_but_id(cluster::replica_dependencies_of(first_shard, p.store));
   }
   static void forget_all_but_id(cluster::replica_dependencies p) {
     const std::string identity(p.open_state(p.directory)->read()->get(storage::table::applied, "replica.identity").value_or(""));

@@ -58,7 +58,7 @@ TEST_CASE("shard set: given a backup or a node's directory that lacks any one sh
       fs::rename(b.scratch.path / "lost", directory / shard);
       CHECK_NOTHROW(check_all(directory));
     }
-  CHECK_THROWS_WITH(check_all(b.backup / "shard-1"), Contains("is shard 1 of 3; give a directory that has all"));
+  CHECK_THROWS_WITH(check_all(b.backup / "shard-1"), Contains("is the directory of a single shard"));
 }
 
 TEST_CASE("shard set: given a shard in the place of another, then it is refused") {

@@ -320,7 +320,7 @@ TEST_CASE("whole: what is made is its owner's alone") {
 
 TEST_CASE("whole: a directory of one system is not one of several, nor the other way round") {
   temporary_directory single, several, beside;
-  put(*open_lmdb(single.path), "a", "1");
+  put(*open_lmdb(single.path / name_of_shard(0)), "a", "1");
   CHECK_THAT(refusal_of([&] { multi_system_directory both(single.path); }).text, Catch::Contains("holds one system"));
   CHECK(refusal_of([&] { require_one_system(single.path); }).text.empty());
   {

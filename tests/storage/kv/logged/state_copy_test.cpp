@@ -164,7 +164,7 @@ struct backed_up : bed {
     fs::remove_all(copy);
     const auto found = download_backup(objects, find_backup(objects).value(), copy, {small_store(), needed, above.path / "cache"});
     until = static_cast<std::uint64_t>(found.until().ms);
-    return all_of(*open_state_store(copy, small_store()));
+    return all_of(*open_state_store(copy / name_of_shard(0), small_store()));
   }
   void remove_writer(std::string_view id) {
     for (const auto& key : objects.list({}, {}))
