@@ -37,7 +37,7 @@ def cut(data, tmp_path):
 def test_verify_of_a_cut_file_names_the_places(cut):
     said = run("verify", "--data", cut)
     assert said.returncode == 1, said.stderr
-    assert re.search(r"^FAULT: Page \d+ of .* is beyond the end of the file, which was truncated\.$", said.stdout, re.MULTILINE), said.stdout
+    assert re.search(r"^shard-0: FAULT: Page \d+ of .* is beyond the end of the file, which was truncated\.$", said.stdout, re.MULTILINE), said.stdout
     assert "nothing else was checked" in said.stdout and "crema recover" in said.stdout
     assert "clean" not in said.stdout
 
@@ -72,7 +72,7 @@ def test_a_file_cut_anywhere_ends_with_a_word(data, tmp_path, per_mille):
     os.truncate(copy / "shard-0" / "data.mdb", (copy / "shard-0" / "data.mdb").stat().st_size * per_mille // 1000)
     verified = run("verify", "--data", copy)
     assert verified.returncode == 1
-    assert verified.stdout.startswith("FAULT: Page ") or verified.stderr.startswith("crema: "), (verified.stdout, verified.stderr)
+    assert verified.stdout.startswith("shard-0: FAULT: Page ") or verified.stderr.startswith("crema: "), (verified.stdout, verified.stderr)
     restored = run("restore", copy, "--data", to)
     if "rebuilds everything else" in verified.stdout:
         assert restored.returncode == 0 and run("verify", "--data", to).returncode == 0, restored.stderr

@@ -15,6 +15,7 @@
 #include "storage/backup/interruptible_store.hpp"
 #include "storage/backup/retrying_store.hpp"
 #include "storage/node_store.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/history.hpp"
 #include "testkit/disk/temporary_directory.hpp"
