@@ -39,6 +39,10 @@ struct members {
   friend bool operator==(const members&, const members&) = default;
 };
 inline bool has(const std::vector<replica_id>& some, replica_id id) { return std::find(some.begin(), some.end(), id) != some.end(); }
+/// Whether this replica is the only member. Its own disk is then the majority, and no other replica can become the leader.
+inline bool is_only_member(const members& who, replica_id id) {
+  return who.voters.size() == 1 && who.voters.front() == id && who.learners.empty() && who.voters_outgoing.empty();
+}
 /// Includes outgoing members.
 inline bool is_member(const members& who, replica_id id) {
   return has(who.voters, id) || has(who.learners, id) || has(who.voters_outgoing, id) || has(who.learners_next, id);

@@ -45,11 +45,6 @@ bool has_never_joined(const storage::snapshot& now) {
   return row && decode<replica_row>(*row).cluster == 0;
 }
 
-[[noreturn]] void refuse_unclosed(const fs::path& directory) {
-  throw storage_error(storage_errc::unsupported, "The data in " + directory.string() +
-                                                     " was not closed cleanly; start its node with the previous settings, then stop it.");
-}
-
 bool is_corruption(const std::exception& e) {
   const auto* const of_store = dynamic_cast<const storage_error*>(&e);
   return of_store != nullptr && of_store->code() == storage_errc::corrupt;
@@ -71,15 +66,42 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, sto
   found_replica found{*place, decode<replica_row>(*row), decode<replica_identity>(*identity)};
   now.reset();
   const auto stream = storage::resume_stream(state, found.place, parts.directory, parts.storage);
-  if (stream ? stream->note.empty() : found.row.cluster == 0 || place->closed) return std::nullopt;  // standalone, or nothing is lost
+  if (stream ? stream->note.empty() : found.row.cluster == 0 || place->closed)
+    return std::nullopt;  // not a replica's stream, or nothing is lost
   if (!stream)
-    throw storage_error(storage_errc::corrupt, "The log that belongs to the data in " + parts.directory.string() +
-                                                   " is missing. If the directory is a copy from another node, copy that node's "
-                                                   "`log` directory into it. Otherwise its latest changes are lost" +
-                                                   storage::recovery_advice());
+    throw storage_error(storage_errc::corrupt,
+                        "The data in " + parts.directory.string() +
+                            " is incomplete: its log is missing. If the directory is a copy from another node, copy that node's "
+                            "`log` directory into it. Otherwise its latest changes are lost" +
+                            storage::recovery_advice());
   found.last_ballot = decode<ballot>(stream->note);
   for (const auto& e : stream->entries) found.entries.push_back(entry_of(e.view()));
   return found;
+}
+
+// Moves the entries that an offline command has left in the log into the state. Throws storage_error if that log is missing.
+void close_state_without_replica(const replica_dependencies& parts, std::shared_ptr<storage::store> state) {
+  if (const auto place = storage::read_state_position(*state->read()); place && !place->closed)
+    storage::make_logged_store(std::move(state), storage::log_directory_of(parts.directory), parts.storage).reset();
+}
+
+// The only member needs no log after a clean stop, so its log may have been deleted, or replaced by an offline command. It has voted for no
+// other replica, so it keeps its id. Returns false if the state is not that of an only member.
+bool begin_stream_of_only_member(const replica_dependencies& parts, const std::shared_ptr<storage::store>& state) {
+  auto now = state->read();
+  const auto row = read_replica_row(*now);
+  const auto identity = now->get(table::applied, identity_key);
+  if (!row || !identity || storage::is_backup(*now) || !is_only_member(row->who, decode<replica_identity>(*identity).id)) return false;
+  now.reset();
+  close_state_without_replica(parts, state);
+  const auto index = storage::read_state_position(*state->read()).value().index;
+  auto& log = *parts.storage.node_log;
+  log.discard(storage::log_directory_of(parts.directory));
+  const auto stream = log.add_stream(index, {encode(ballot{row->term, 0, index}), {}});
+  const auto tx = state->write();
+  storage::put_state_position(*tx, storage::state_position::in(stream, index));
+  tx->commit();
+  return true;
 }
 
 // A cluster has less than one election a millisecond, and one entry a microsecond. The margins are for a wrong clock.
@@ -116,14 +138,6 @@ std::optional<replica_row> read_replica_row(const storage::snapshot& state) {
 
 bool has_joined_cluster(const storage::snapshot& state) { return state.get(table::applied, row_key) && !has_never_joined(state); }
 
-void require_replica_or_closed(const replica_dependencies& parts) {
-  if (!fs::exists(parts.directory / storage::data_file_name)) return;
-  const auto state = parts.open_state(parts.directory);
-  const auto now = state->read();
-  if (const auto place = storage::read_state_position(*now); place && !place->closed && !now->get(table::applied, identity_key))
-    refuse_unclosed(parts.directory);
-}
-
 // The old state and its stream remain until the commit.
 void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes) {
   const auto state = parts.open_state(parts.directory);
@@ -133,8 +147,8 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
   if (has_data && joins)
     throw storage_error(storage_errc::unsupported,
                         "There is data in " + parts.directory.string() + "; a joining replica needs an empty directory.");
-  if (has_data && !place->closed) refuse_unclosed(parts.directory);
-  const auto index = joins ? 0 : std::max<std::uint64_t>(place ? place->index : 0, 1);
+  if (has_data) close_state_without_replica(with_node_log(parts), state);
+  const auto index = joins ? 0 : std::max<std::uint64_t>(place ? storage::read_state_position(*state->read())->index : 0, 1);
   const std::uint64_t term = joins ? 0 : storage::standalone_term;
   const auto log = with_node_log(parts).storage.node_log;
   log->discard(storage::log_directory_of(parts.directory));
@@ -144,7 +158,8 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
   storage::put_state_position(*tx, storage::state_position::in(stream, index));
   tx->put(table::applied, row_key, encode(replica_row{term, who, joins ? 0 : parts.consensus.id}));
   tx->put(table::applied, identity_key, encode(replica_identity{parts.consensus.id}));
-  storage::visit_changes(first_changes, [&](const storage::change& c) { tx->put(c.where, c.key, c.value.value()); });
+  storage::visit_changes(first_changes,
+                         [&](const storage::change& c) { c.value ? tx->put(c.where, c.key, *c.value) : tx->erase(c.where, c.key); });
   tx->commit();
 }
 
@@ -167,6 +182,7 @@ void make_empty_successor(const replica_dependencies& parts, std::uint64_t clust
 replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(parts))) {
   auto state = parts_.open_state(parts_.directory);
   auto there = find_replica(parts_, *state);
+  if (!there && begin_stream_of_only_member(parts_, state)) there = find_replica(parts_, *state);
   if (!there) throw storage_error(storage_errc::format, "There is no replica of a cluster in " + parts_.directory.string() + ".");
   auto& found = *there;
   place_ = there->place;
@@ -176,13 +192,24 @@ replica::replica(replica_dependencies parts) : parts_(with_node_log(std::move(pa
   applied_ = place_.index;
   last_ = applied_ + found.entries.size();
   last_ballot_ = found.last_ballot;
+  if (std::exchange(place_.closed, false)) {  // from now on, the loss of the log must be noticed
+    const auto tx = state->write();
+    storage::put_state_position(*tx, place_);
+    tx->commit();
+  }
   store_ = storage::make_replica_store(std::move(state), place_, parts_.storage, *parts_.order);
+  for (const auto& e : found.entries)
+    if (e.kind == entry_kind::members) last_membership_change_ = e.index;
+  if (is_alone())
+    for (const auto& e : std::exchange(found.entries, {})) apply_to_state(e);
   auto options = parts_.consensus;
   options.id = identity_.id;
   consensus_.emplace(options, stored_replica{last_ballot_, {applied_, row_.term, row_.who}, std::move(found.entries)});
+  if (is_alone()) consensus_->campaign();
 }
 
 replica::~replica() {
+  if (store_ && is_alone() && applied_ == last_) store_->leave_log();
   end_retention();
   for (const auto& [index, p] : proposals_) p.done(proposal_result::unknown);
 }
@@ -280,6 +307,7 @@ void replica::begin(work w) {
   for (auto& e : w.append) {
     appended_ = log_.append_owned({{place_.stream, e.term, e.index, {}, kind_of(e)}, std::move(e.payload)});
     last_ = e.index;
+    if (e.kind == entry_kind::members) last_membership_change_ = e.index;
   }
   for (const auto& e : w.committed) apply(e);
   for (auto& m : w.send) send(std::move(m));
@@ -295,7 +323,8 @@ void replica::send(message m) {
   parts_.send({std::move(m), offers ? offered_state() : fs::path()});
 }
 
-void replica::apply(const entry& e) {
+void replica::apply_to_state(const entry& e) {
+  assert_that(e.index == applied_ + 1, "entries are applied in order, without gaps");
   auto changes = e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view();
   std::string with_row;
   if (e.changed_to) row_.who = *e.changed_to;
@@ -306,9 +335,13 @@ void replica::apply(const entry& e) {
     storage::append_change(with_row, {table::applied, row_key, row});
     changes = with_row;
   }
-  parts_.on_applying(e.index);
   store_->apply(e.index, changes);
   applied_ = e.index;
+}
+
+void replica::apply(const entry& e) {
+  parts_.on_applying(e.index);
+  apply_to_state(e);
   ticks_since_commit_ = 0;
   parts_.on_applied(e.payload);
   // If another leader's entry has this index, the proposal was not committed.

@@ -5,6 +5,9 @@
 // The log may have uncommitted entries; the state has only committed ones. Each entry is a write set, so applying it needs no domain logic.
 // A replica that is too far behind for any log receives a copy of the state.
 //
+// A shard's only member is its own majority. So it applies its whole log when it opens, elects itself at once, and leaves a state that
+// needs no log when it closes.
+//
 // The owner calls tick() at regular intervals, receive() for peer messages, and advance() after each and after `on_durable`. After a
 // storage_error, the disk contents are unknown: destroy the replica and reopen it.
 //
@@ -100,12 +103,9 @@ struct replica_dependencies {
   std::shared_ptr<std::atomic<bool>> is_damaged = std::make_shared<std::atomic<bool>>(false);
 };
 
-/// Throws storage_error if the directory has data of a standalone node that make_replica() would refuse.
-void require_replica_or_closed(const replica_dependencies& parts);
-
-/// Initializes a replica. The directory is empty, or holds a replica that is waiting to join, or the cleanly closed data of a standalone
-/// node. `who`: empty for a joining replica; otherwise the same on all initial members. `first_changes`: the state's initial write set.
-/// Throws storage_error.
+/// Initializes a replica. The directory is empty, or holds a replica that is waiting to join, or data that need no log, such as
+/// restored data. `who`: empty for a joining replica; otherwise the same on all initial members. `first_changes`: the state's initial write
+/// set. Throws storage_error.
 void make_replica(const replica_dependencies& parts, const members& who, std::string_view first_changes = {});
 
 /// Turns a cleanly closed copy of a replica's state into the only member of the same cluster. Its term and index follow from
@@ -161,6 +161,8 @@ class replica {
   const members& who() const noexcept { return row_.who; }  ///< as of the applied index
   std::uint64_t applied() const noexcept { return applied_; }
   std::uint64_t cluster() const noexcept { return row_.cluster; }  ///< its id; 0: this replica has not joined yet
+  /// It is the only member, and no other member is being added.
+  bool is_alone() const { return is_only_member(row_.who, id()) && last_membership_change_ <= applied_; }
   /// This replica leads, and its state has everything that was acknowledged before its term.
   bool is_ready_to_lead() const;
   /// A damaged replica sends no snapshots, unless its shard cannot commit without one.
@@ -215,6 +217,7 @@ class replica {
   void begin(work w);
   void send(message m);
   void apply(const entry& e);
+  void apply_to_state(const entry& e);
   void install(const snapshot_offer& offer);
   std::uint64_t adopt_copy(const std::filesystem::path& copy, const storage::state_position& place) const;
   void close_state();
@@ -247,6 +250,7 @@ class replica {
   ballot last_ballot_;
   std::uint64_t ticks_since_commit_ = 0;         // as leader
   std::uint64_t applied_ = 0, last_ = 0;         // of the state, and of the log
+  std::uint64_t last_membership_change_ = 0;     // its index in the log
   std::map<std::uint64_t, proposal> proposals_;  // by index
   std::vector<waiting> waiting_;                 // for the next sync
   std::filesystem::path received_;               // the copy that came with the last message that offered one

@@ -61,6 +61,9 @@ struct node_settings {
   std::uint32_t spare_microservices = 1;
   std::vector<std::string> added_microservices = {};
   std::string microservice = {};  ///< the stored name of the one with `contexts`; empty: a gateway
+
+  /// A standalone node is a cluster of one that no other node can join.
+  bool is_standalone() const noexcept { return node.empty(); }
 };
 
 }  // namespace crema::cluster

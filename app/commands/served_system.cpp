@@ -14,7 +14,6 @@
 #include "actors/execution/actor_threads.hpp"
 #include "app/commands/recovery.hpp"
 #include "cluster/member/member.hpp"
-#include "cluster/member/standalone_node.hpp"
 #include "cluster/member/system_environment.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_formats.hpp"
@@ -29,6 +28,7 @@
 #include "storage/maintenance/maintenance.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/node_store.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::commands {
@@ -100,7 +100,7 @@ void require_all_shards(const std::filesystem::path& directory, const cluster::n
   }
   if (has_data && !missing.empty() && std::ranges::all_of(c.join, is_own))
     throw config::config_error(directory.string() + " lacks " + missing + storage::recovery_advice() +
-                               (c.node.empty() ? "" : " If another node has the data, name it in cluster.join instead."));
+                               (c.is_standalone() ? "" : " If another node has the data, name it in cluster.join instead."));
   for (shard_id shard = 0; !has_data && shard < c.shards; ++shard)
     storage::make_private_directories(directory / storage::name_of_shard(shard));
 }
@@ -158,9 +158,8 @@ std::vector<std::shared_ptr<storage::commit_buffer>> commit_buffers_of(const con
 std::string folder_in_backup(const std::string& system_prefix) { return system_prefix.empty() ? "" : system_prefix + "/"; }
 
 bool is_bootstrapped(served_system& s) {
-  auto* const member = dynamic_cast<cluster::member*>(s.runs.get());
-  for (shard_id shard = 0; member != nullptr && shard < s.settings.cluster.shards; ++shard)
-    if (!member->host(shard).has_cluster()) return false;
+  for (shard_id shard = 0; shard < s.settings.cluster.shards; ++shard)
+    if (!s.runs->host(shard).has_cluster()) return false;
   return true;
 }
 
@@ -168,11 +167,9 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   s.metrics.make_gauge("crema_backup_enabled", "1 if backup.url is set").set(s.recent_commits.empty() ? 0 : 1);
   if (s.recent_commits.empty()) return nullptr;
   std::vector<offsite::continuous_backup::source> shards;
-  auto* const member = dynamic_cast<cluster::member*>(s.runs.get());
   for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
-    auto& store = member != nullptr ? member->host(shard).state() : dynamic_cast<cluster::standalone_node&>(*s.runs).store(shard);
     shards.push_back(
-        {store, *s.recent_commits[shard], directory, [member, shard] { return member == nullptr || member->is_confirmed_leader(shard); }});
+        {s.runs->host(shard).state(), *s.recent_commits[shard], directory, [&s, shard] { return s.runs->is_confirmed_leader(shard); }});
     ++shard;
   }
   // A node that has yet to bootstrap a shard must not take the new history for one to restore.
@@ -277,14 +274,27 @@ config::node_settings configure(const config::values& v, const system_declaratio
   config::check_services(system, settings.runtime.system, section);
   settings.store.log.log.run_sync = measured_syncs(shared);
   settings.cluster.peer_connections.expiries = shared.expiries;
-  if (!settings.cluster.node.empty())
+  if (!settings.cluster.is_standalone())
     settings.cluster.peer_connections.shared = config::shared_settings_of(v, shared.systems.find(system.name), system);
   return settings;
 }
 
-std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_prefix, bool must_exist, const shared_dependencies& shared) {
+// An empty state has all its commits in the log, whose entries have checksums of their own.
+void verify_suspect_state(const system_declaration& system, const std::function<bool()>& is_cancelled, storage::store& state) {
+  const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
+    if (is_cancelled())
+      throw storage::storage_error(storage::storage_errc::stopped, "stopped before verification finished; start the node again");
+    storage::progress_to_stderr(what, per_mille);
+  };
+  std::cerr << program_name() << ": " << state.integrity_warning() << "; all data is verified before '" << system.name << "' is served"
+            << std::endl;
+  if (storage::is_empty(*state.read())) return state.accept();
+  storage::check_integrity(state, system, {progress, process::available_cores()});
+}
+
+std::unique_ptr<cluster::member> deploy(served_system& s, const std::string& system_prefix, bool must_exist,
+                                        const shared_dependencies& shared) {
   const auto& settings = s.settings;
-  const bool is_standalone = settings.cluster.node.empty();
   cluster::member_dependencies p;
   p.directory = directory_of(settings, system_prefix, must_exist);
   p.cluster = settings.cluster;
@@ -297,37 +307,29 @@ std::unique_ptr<deployment> deploy(served_system& s, const std::string& system_p
   p.node.sink = s.adapters.sink;
   p.node.transport = s.services;
   p.node.kill_process = kill_this_process;
-  p.node.on_failure = failure_handler(s.system, shared);
+  p.node.on_failure = [&s, fail = failure_handler(s.system, shared)](const std::string& why) {
+    if (!s.actors_start.note_failure(why)) fail(why);
+  };
+  p.start_actors = [&s](auto state, auto parts, const auto& runtime) {
+    auto started = cluster::start_actor_threads(std::move(state), std::move(parts), runtime);
+    s.actors_start.note_start();
+    return started;
+  };
   p.node.threads = std::make_shared<actors::actor_threads>(s.system, p.runtime.threads, p.cluster.shards);
-  p.env = cluster::make_system_environment(p.node.threads->journals);
+  // During a sync, the journal's thread could serve other shards and peers. Without any, it syncs by itself, which saves two wake-ups.
+  const auto& journals = p.node.threads->journals;
+  p.env = cluster::make_system_environment(journals, p.cluster.is_standalone() && p.cluster.shards == 1 ? journals : nullptr);
   p.version = CREMA_VERSION;
   p.make_copy = s.adapters.make_copy;
   p.recent_commits = s.recent_commits;
   if (s.restore) p.first_state = std::bind_front(&automatic_restore::first_state, s.restore.get());
   if (p.runtime.faults_enabled) p.wrap_store = with_disk_faults;
-  if (is_standalone) return std::make_unique<cluster::standalone_node>(p);
+  p.verify_suspect_state = std::bind_front(verify_suspect_state, std::cref(s.system), shared.is_cancelled);
   p.declaration = storage::declaration_digest(s.system);
   p.restart_time_limit = std::chrono::milliseconds(s.settings.http.request_time_limit_ms);
   auto member = cluster::make_member(p);
-  cluster::remember_shared_settings(p.directory, p.cluster.peer_connections);
+  if (!p.cluster.is_standalone()) cluster::remember_shared_settings(p.directory, p.cluster.peer_connections);
   return member;
-}
-
-// Verifies suspect data before they are served.
-void check_before_serving(served_system& s, const std::function<bool()>& is_cancelled) {
-  auto* const alone = dynamic_cast<cluster::standalone_node*>(s.runs.get());
-  const auto progress = [&](const std::string& what, std::uint64_t per_mille) {
-    if (is_cancelled())
-      throw storage::storage_error(storage::storage_errc::stopped, "stopped before verification finished; start the node again");
-    storage::progress_to_stderr(what, per_mille);
-  };
-  for (shard_id shard = 0; alone != nullptr && shard < s.settings.cluster.shards; ++shard) {
-    auto& store = alone->store(shard);
-    if (const auto integrity_warning = store.integrity_warning(); !integrity_warning.empty())
-      std::cerr << program_name() << ": " << integrity_warning << "; all data is verified before '" << s.system.name << "' is served"
-                << std::endl;
-    storage::check_integrity(store, s.system, {progress, process::available_cores()});
-  }
 }
 
 }  // namespace
@@ -342,12 +344,13 @@ served_system::served_system(const config::values& v, system_declaration declare
       recent_commits(commit_buffers_of(settings, system)),
       metrics(shared.metrics, system_prefix.empty() ? telemetry::labels{} : telemetry::labels{{"system", system_prefix}}),
       traces(trace_settings_of(settings)),
-      recent_metrics(system_prefix) {
+      recent_metrics(system_prefix),
+      actors_start(settings.cluster.is_standalone() ? settings.cluster.shards : 0) {
   require_finished_recovery(std::filesystem::path(settings.data_directory) / system_prefix);
   if (!settings.backup.url.empty() && settings.backup.auto_restore && !must_exist) {
     restore = std::make_unique<automatic_restore>(automatic_restore::parts{shared.systems, v, system.name, folder_in_backup(system_prefix),
                                                                            std::filesystem::path(settings.data_directory) / system_prefix});
-    if (settings.cluster.node.empty()) std::exchange(restore, nullptr)->fill_empty_directory(shared.is_cancelled);
+    if (settings.cluster.is_standalone()) std::exchange(restore, nullptr)->fill_empty_directory(shared.is_cancelled);
   }
   runs = deploy(*this, system_prefix, must_exist, shared);
   discard_recovery_files(std::filesystem::path(settings.data_directory) / system_prefix);
@@ -372,8 +375,7 @@ served_systems::served_systems(std::vector<system_declaration> systems, bool wit
     storage::require_one_system(root);
   for (auto& system : systems) {
     const auto name = system.name;
-    check_before_serving(all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared),
-                         shared.is_cancelled);
+    all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared);
   }
 }
 
@@ -381,6 +383,7 @@ void served_systems::start() {
   std::vector<std::string> names;
   for (auto& s : all) {
     s.runs->start();
+    s.actors_start.wait();
     if (s.restore) s.restore->watch([&s] { return is_bootstrapped(s); });
     if (s.backup) s.backup->start();
     names.push_back(s.system.name);

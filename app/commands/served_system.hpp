@@ -17,13 +17,14 @@
 #include "app/backup/continuous_backup.hpp"
 #include "app/backup/single_backups.hpp"
 #include "app/commands/automatic_restore.hpp"
+#include "app/commands/start_watch.hpp"
 #include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
+#include "cluster/member/member.hpp"
 #include "config/settings.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/base/telemetry/time_series.hpp"
 #include "core/base/telemetry/trace.hpp"
-#include "core/ports/deployment.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 
 namespace crema::commands {
@@ -55,8 +56,9 @@ struct served_system {
   telemetry::metrics metrics;
   telemetry::trace_ring traces;
   telemetry::time_series recent_metrics;
+  start_watch actors_start;
   std::unique_ptr<automatic_restore> restore;          ///< may be absent
-  std::unique_ptr<deployment> runs;                    ///< it uses the members above, and ends before them
+  std::unique_ptr<cluster::member> runs;               ///< it uses the members above, and ends before them
   std::unique_ptr<offsite::continuous_backup> backup;  ///< of `runs`; may be absent
   std::optional<offsite::single_backups> single_backups;
 };

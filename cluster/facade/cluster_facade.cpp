@@ -88,6 +88,7 @@ health_report cluster_facade::health() const {
   if (!here && !is_remote()) actors::add_builds_health(all, actors::readable_builds(parts_.queries.store()));
   if (!here && parts_.transport != nullptr)
     actors::add_services_health(all, parts_.system, *parts_.settings, *parts_.transport, is_remote() ? nullptr : &parts_.queries.store());
+  if (parts_.is_standalone) return all;
   all.details["cluster"] = nlohmann::json::object();
   std::ranges::move(parts_.host.conditions(parts_.system), std::back_inserter(all.conditions));
   return all;
@@ -127,7 +128,7 @@ void cluster_facade::change_node(const std::string& name, node_change what, std:
 }
 
 result<nlohmann::json> cluster_facade::add_fault(const nlohmann::json& fields) {
-  if (!faults_->is_between_nodes(fields)) return leader_here()->add_fault(fields);
+  if (parts_.is_standalone || !faults_->is_between_nodes(fields)) return leader_here()->add_fault(fields);
   return faults_->add(fields);
 }
 

@@ -1,4 +1,4 @@
-// The system facade in a cluster: any node can serve any request.
+// The system facade of one shard: any node can serve any request.
 //
 // Queries read the local replica once it has applied all previously acknowledged changes (await_linearizable). A node without a replica
 // asks the leader.
@@ -84,6 +84,7 @@ struct facade_dependencies {
   shard_reader* reader = nullptr;                                   ///< on which `queries` are; null: this node always has a replica
   const service_transport* transport = nullptr;                     ///< for health, with the next; null: it tells nothing of services
   const system_settings* settings = nullptr;
+  bool is_standalone = false;  ///< then clients and operators see no cluster, and reads need no confirmation
 };
 
 class cluster_facade final : public shard_facade {
@@ -97,9 +98,9 @@ class cluster_facade final : public shard_facade {
 
   const system_declaration& system() const noexcept override { return parts_.system; }
   void ask(command_request request, response_handler on_answer) override { forwarder_->ask(std::move(request), std::move(on_answer)); }
-  bool may_lag() const noexcept override { return true; }
-  other_nodes* others() const noexcept override { return requests_.get(); }
-  node_fault_port* faults_of_nodes() const noexcept override { return faults_.get(); }
+  bool may_lag() const noexcept override { return !parts_.is_standalone; }
+  other_nodes* others() const noexcept override { return parts_.is_standalone ? nullptr : requests_.get(); }
+  node_fault_port* faults_of_nodes() const noexcept override { return parts_.is_standalone ? nullptr : faults_.get(); }
   void await_linearizable(std::function<void(std::optional<rejection>)> go) override { parts_.host.await_linearizable(std::move(go)); }
   std::int64_t lag_ms() const noexcept override { return parts_.host.lag_ms(); }
   std::optional<stored_row> get(collection_ref from, std::uint64_t id) const override {
@@ -127,7 +128,7 @@ class cluster_facade final : public shard_facade {
   bool ready() const noexcept override;
   bool live() const noexcept override;
   health_report health() const override;
-  nlohmann::json cluster_status() const override { return parts_.host.status(); }
+  nlohmann::json cluster_status() const override { return parts_.is_standalone ? nlohmann::json() : parts_.host.status(); }
   /// For a report that needs the leader's actors, other nodes throw query_rejected, which names the node to ask.
   nlohmann::json inspect(std::string_view report) const override { return leader_here()->inspect(report); }
   void survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) override;

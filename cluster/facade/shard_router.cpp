@@ -507,9 +507,7 @@ void shard_router::backup(const backup_request& wanted, std::function<void(std::
   await_linearizable([this, wanted, done = std::move(done)](std::optional<rejection> why) {
     if (why) return done(std::move(why));
     const auto all = std::make_shared<gathering>(count(), done);
-    for (std::size_t s = 0; s < count(); ++s)
-      shards_[s]->backup({std::filesystem::path(wanted.directory) / storage::name_of_shard(s)},
-                         [all](std::optional<rejection> failed) { all->add(std::move(failed)); });
+    for (auto* const s : shards_) s->backup(wanted, [all](std::optional<rejection> failed) { all->add(std::move(failed)); });
   });
 }
 

@@ -74,7 +74,7 @@ class shard_router final : public system_facade {
   nlohmann::json cluster_status() const override;
   nlohmann::json traces(std::string_view trace_id) const override { return shards_.front()->traces(trace_id); }
   std::string metrics() const override { return shards_.front()->metrics(); }
-  /// Creates one subdirectory per shard. `restore` uses the records before a consistent cut.
+  /// Each shard creates its own subdirectory. `restore` uses the records before a consistent cut.
   void backup(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) override;
 
  private:

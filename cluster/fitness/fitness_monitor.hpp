@@ -56,7 +56,7 @@ class fitness_monitor {
   std::shared_ptr<const fitness_view> view() const;
   /// When the node's latest report has come, if that says that its replica of the shard is idle in this term.
   std::optional<instant> idle_at(const std::string& node, shard_id shard, std::uint64_t term) const;
-  bool is_clock_confirmed() const { return view()->confirms_time(machine_.wall().ms); }
+  bool is_clock_confirmed() const { return settings_.is_standalone() || view()->confirms_time(machine_.wall().ms); }
   /// Lets one shard at a time move for the sake of balance, so that the next one sees the result.
   bool claim_balancing(instant now);
 

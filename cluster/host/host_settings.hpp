@@ -14,9 +14,13 @@ namespace crema::cluster {
 /// Stands for the declaration in a shard that any version of the system can lead.
 inline constexpr std::uint64_t any_declaration = 1;
 
+/// The name under which a standalone node is a member of its shards. Its row has no address.
+inline constexpr const char* standalone_node_name = "standalone";
+
 /// A node's settings for one shard.
 struct host_settings {
   std::string cluster, node;                        ///< their names
+  bool is_standalone = false;                       ///< as in node_settings
   std::string listen;                               ///< the address for peer connections
   std::vector<std::string> join;                    ///< addresses of the cluster's nodes; needed for bootstrap
   std::chrono::milliseconds remove_after{0};        ///< remove a node that is silent this long; 0: never

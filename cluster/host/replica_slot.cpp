@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/telemetry/log.hpp"
+#include "core/base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
@@ -16,7 +17,9 @@ namespace crema::cluster {
 
 namespace {
 
-std::string first_changes_for(std::size_t voters) { return voters > 1 ? put_first_voters(voters) : std::string(); }
+std::string first_changes_for(std::size_t voters) {
+  return erase_node(standalone_node_name) + (voters > 1 ? put_first_voters(voters) : std::string());
+}
 
 }  // namespace
 
@@ -35,12 +38,38 @@ replica_slot::replica_slot(const host_settings& settings, replica_dependencies p
     if (e.code() != storage::storage_errc::format) throw;
     begin_without_replica();
   }
+  if (settings_.is_standalone) require_only_member();
+  if (!settings_.is_standalone && was_standalone()) leave_standalone_cluster();
   update_readers();
+}
+
+void replica_slot::require_only_member() const {
+  if (noted_cluster_ == 0 && replica_->is_alone()) return;
+  throw storage::storage_error(
+      storage::storage_errc::unsupported,
+      with_program_name(
+          "This data is a cluster replica; only a node of that cluster can open it. Start it with --node and its other "
+          "settings. For a copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema recover'."));
+}
+
+bool replica_slot::was_standalone() const {
+  const auto nodes = read_nodes(*replica_);
+  const auto row = nodes.find(standalone_node_name);
+  return row != nodes.end() && row->second.address.empty();
+}
+
+// No other node has known that cluster, so its data may begin a new one, on the same conditions as restored data.
+void replica_slot::leave_standalone_cluster() {
+  const auto stream = replica_->leave_log();
+  replica_.reset();
+  begin_without_replica();
+  parts_.storage.node_log->end_stream(stream);
 }
 
 // Only data bootstrap a cluster by themselves. An empty directory may be a member that lost its disk.
 void replica_slot::begin_without_replica() {
   const bool may_found = noted_cluster_ == 0;
+  if (may_found && settings_.is_standalone) return begin({{parts_.consensus.id}}, put_node(settings_.node, {parts_.consensus.id, {}}));
   bool has_data = false, is_restored = false;
   if (may_found) {
     const auto state = parts_.open_state(parts_.directory);

@@ -54,6 +54,9 @@ class replica_slot {
 
  private:
   void begin_without_replica();
+  void require_only_member() const;
+  bool was_standalone() const;
+  void leave_standalone_cluster();
   void begin(const members& who, std::string_view first_changes = {});
   void prepare_to_keep(const std::filesystem::path& kept) const;
   void hide_replica();

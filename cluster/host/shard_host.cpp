@@ -78,25 +78,26 @@ void shard_host::start(receivers facade, telemetry::metrics& metrics) {
   metrics_ = &metrics;
   show_metrics();
   is_running_ = true;
-  if (parts_.placement.shard == 0) parts_.fitness->start(monitor_ports());
+  if (parts_.placement.shard == 0 && !parts_.is_standalone) parts_.fitness->start(monitor_ports());
   machine_loop_->wake();
 }
 
 void shard_host::leave() {
-  if (!is_running_ || may_have_executed_.valid()) return;
-  const auto left = std::make_shared<std::promise<void>>();
-  may_have_executed_ = left->get_future();
-  post(input::leave{[left] { left->set_value(); }});
+  if (is_running_ && !is_leaving_.test_and_set()) post(input::leave{[this] { end_leaving(); }});
+}
+
+void shard_host::end_leaving() {
+  if (!is_left_set_.test_and_set()) has_left_.set_value();
 }
 
 void shard_host::stop() {
   leave();
-  if (is_running_) env_.wait(may_have_executed_, environment::no_limit);
+  if (is_running_) env_.wait(left_, environment::no_limit);
   if (parts_.placement.shard == 0) parts_.fitness->stop();
   runner_loop_->stop();
   machine_loop_->stop();
   lifetime_guard_.close();
-  is_running_ = false;
+  is_running_ = leads_alone_ = false;
   if (metrics_ == nullptr) return;
   std::exchange(metrics_, nullptr)->remove_refresh(metrics_refresh_);
   facade_.forwarder->set_leader({});
@@ -116,11 +117,22 @@ instant shard_host::step_machine() try {
   signs_.busy_since = fitness_monitor::replica_signs::idle;
   return next;
 } catch (const std::exception& e) {
-  is_running_ = false;
+  fail(e.what());
+  return event_loop::when_woken;
+}
+
+// The machine takes no more steps, so all that wait for it are released: a program that embeds the node stops it, and goes on.
+void shard_host::fail(const std::string& why) {
+  is_running_ = leads_alone_ = false;
   readers_.lease_until_ms = 0;
   readers_.has_replica = false;
-  parts_.on_failure(e.what());
-  return event_loop::when_woken;
+  parts_.on_failure(why);
+  unique_lock lock(mutex_);
+  machine_failure_ = why;
+  const auto wake = std::exchange(wake_journal_, nullptr);
+  lock.unlock();
+  if (wake) wake();
+  end_leaving();
 }
 
 instant shard_host::step_runner() {
@@ -152,6 +164,7 @@ void shard_host::publish(const shard_status& status) {
   if (may_have_other_history) ++history_revision_;
   const bool was_down = is_down_.exchange(status.is_down);
   is_restarting_ = status.is_restarting;
+  leads_alone_ = status.lead.is_here && status.view.who.voters.size() == 1 && status.view.who.voters_outgoing.empty();
   lock.unlock();
   if (has_advanced || was_down != status.is_down) readers_.subscribers.wake();
   if (has_advanced) passive_listeners_.wake();
@@ -225,7 +238,7 @@ std::unique_ptr<subscription> shard_host::subscribe(std::function<void()> wake) 
 }
 
 void shard_host::await_linearizable(read_handler go) {
-  if (readers_.use_lease(to_ms(env_.now()))) return go(std::nullopt);
+  if (leads_alone_ || readers_.use_lease(to_ms(env_.now()))) return go(std::nullopt);
   readers_.reads.gather(std::move(go));
   const auto ask = [this] {
     const auto now = env_.now();
@@ -255,9 +268,21 @@ std::int64_t shard_host::lag_ms() noexcept {
   return current_at_ms < 0 ? unknown_lag_ms : to_ms(env_.now()) - current_at_ms;
 }
 
+// Throws storage_error if the machine has failed already.
+void shard_host::wake_on_failure(storage::waker wake) {
+  const lock_guard lock(mutex_);
+  if (!machine_failure_.empty()) throw storage::storage_error(storage::storage_errc::io, machine_failure_);
+  wake_journal_ = std::move(wake);
+}
+
 void shard_host::commit(std::string_view changes) {
-  const auto propose = [&](auto done) { post(input::proposal{std::string(changes), runner_.term(), std::move(done)}); };
-  if (wait_for_value<proposal_result>(env_, environment::no_limit, propose) != proposal_result::committed) throw lost_leadership();
+  const awaited_value<proposal_result> result;
+  const auto end = [has_ended = std::make_shared<std::atomic_flag>(), tell = result.handler()](proposal_result r) {
+    if (!has_ended->test_and_set()) tell(r);
+  };
+  wake_on_failure([end] { end(proposal_result::unknown); });
+  post(input::proposal{std::string(changes), runner_.term(), end});
+  if (result.wait(env_, environment::no_limit) != proposal_result::committed) throw lost_leadership();
 }
 
 bool shard_host::try_commit(std::string_view changes, const storage::waker& wake) {
@@ -271,6 +296,7 @@ bool shard_host::try_commit(std::string_view changes, const storage::waker& wake
 
 // If no majority answers, it asks again. A leader without one steps down by itself.
 bool shard_host::confirm_leadership(const storage::waker& wake) {
+  if (request_ == progress::none && leads_alone_) return true;
   const auto ask = [this](std::function<void(progress)> end) {
     post(input::leadership_check{runner_.term(), [end = std::move(end)](std::optional<bool> leads) {
                                    end(!leads ? progress::none : *leads ? progress::succeeded : progress::failed);
@@ -281,6 +307,7 @@ bool shard_host::confirm_leadership(const storage::waker& wake) {
 
 bool shard_host::poll_request(const std::function<void(std::function<void(progress)>)>& begin, const storage::waker& wake) {
   const auto found = request_.load();
+  wake_on_failure(found == progress::none || found == progress::waiting ? wake : nullptr);
   if (found == progress::waiting) return false;
   request_ = found == progress::none ? progress::waiting : progress::none;
   if (found == progress::failed) throw lost_leadership();
@@ -334,7 +361,7 @@ std::string shard_host::unpurged_node(std::uint64_t purge) const {
 }
 
 bool shard_host::takes_requests() const {
-  if (signs_.is_stalled(env_.now()) || parts_.fitness->view()->leaves_requests_to_others()) return false;
+  if (!parts_.is_standalone && (signs_.is_stalled(env_.now()) || parts_.fitness->view()->leaves_requests_to_others())) return false;
   const lock_guard lock(mutex_);
   return status_.takes_requests;
 }

@@ -140,6 +140,9 @@ class shard_host final : public storage::commit_order, public facade_host {
   /// What is not urgent may wait for the next tick.
   void post(input::any what, bool is_urgent = true);
   void publish(const shard_status& status);
+  void fail(const std::string& why);
+  void wake_on_failure(storage::waker wake);
+  void end_leaving();
   void set_actors_failure(const std::string& why);
   void receive(input::message m);
   bool take_read(const input::message& m);
@@ -155,13 +158,18 @@ class shard_host final : public storage::commit_order, public facade_host {
   int metrics_refresh_ = 0;
   process::lifetime_guard lifetime_guard_;  // for other threads that work here
   std::atomic<bool> is_running_{false};
-  std::shared_future<void> may_have_executed_;
+  std::atomic<bool> leads_alone_{false};  // as the only voter: no other node can lead, so this one needs no confirmation
+  std::promise<void> has_left_;
+  const std::shared_future<void> left_ = has_left_.get_future();
+  std::atomic_flag is_leaving_, is_left_set_;
   std::atomic<progress> request_{progress::none};
 
   mutable mutex mutex_;  // no callbacks under it
   std::vector<input::any> inputs_ GUARDED_BY(mutex_);
   shard_status status_ GUARDED_BY(mutex_);
   std::string actors_failure_ GUARDED_BY(mutex_);
+  std::string machine_failure_ GUARDED_BY(mutex_);
+  storage::waker wake_journal_ GUARDED_BY(mutex_);  // of the request in progress
 
   const std::shared_ptr<event_loop> machine_loop_, runner_loop_;  // the log may keep the first one's waker
   std::atomic<bool> is_down_{false}, is_restarting_{false};

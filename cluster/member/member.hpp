@@ -45,6 +45,8 @@ struct member_dependencies {
   std::vector<std::shared_ptr<storage::commit_buffer>> recent_commits = {};  ///< by shard, for continuous backup
   /// By shard; see host_settings.
   std::function<std::optional<std::filesystem::path>(shard_id)> first_state = {};
+  /// Gets a state that was not closed in its place, such as a copy of a running node's. It verifies and accepts the state, or throws.
+  std::function<void(storage::store&)> verify_suspect_state = [](storage::store& /*state*/) {};
   /// May put another store between a shard's actors and its data.
   std::function<std::shared_ptr<storage::store>(std::shared_ptr<storage::store>, actors::shard_environment&)> wrap_store =
       [](auto data, auto& /*parts*/) { return data; };

@@ -5,10 +5,13 @@
 
 #include "actors/reports/reports.hpp"
 #include "cluster/facade/forwarded.hpp"
+#include "cluster/transport/null_transport.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/filtered/filtered_store.hpp"
+#include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/layout/lost_records.hpp"
+#include "storage/maintenance/page_damage.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/offset_jumps.hpp"
 #include "storage/tables/restore_marks.hpp"
@@ -16,6 +19,7 @@
 namespace crema::cluster {
 
 transport_factory transport_factory_of(const member_dependencies& p, const std::string& cluster) {
+  if (p.cluster.is_standalone()) return [](const transport_events&) { return std::make_unique<null_transport>(); };
   std::string fixed;
   for (const auto& [name, text] : p.node.system->formats.settings) fixed += (fixed.empty() ? "" : " ") + name + "='" + text + "'";
   return std::bind_front(&environment::connect, p.env, p.cluster.peer_connections,
@@ -51,7 +55,6 @@ shard_member::shard_member(parts p)
 void shard_member::start() {
   // A follower parses commands, and may lead at any time.
   storage::check_fixed_settings(*host_.state().read(), *parts_.node.system);
-  if (parts_.whole == nullptr) parts_.store.log.node_log->purge_unclaimed();
   host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.node.metrics);
 }
 
@@ -65,7 +68,7 @@ actors::stored_feed::leader shard_member::leading() const {
   return {leading_.lock(), leads_begun_};
 }
 
-bool shard_member::is_confirmed_leader(shard_id /*shard*/) {
+bool shard_member::is_confirmed_leader() const {
   const auto here = leading().here;
   return here && host_.leads() && here->is_confirmed();
 }
@@ -97,6 +100,13 @@ void shard_member::on_watermark_message(const std::string& from, watermark_messa
     });
 }
 
+// The copy has all changes that were acknowledged before this call.
+void shard_member::back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
+  const backup_request own{std::filesystem::path(wanted.directory) / storage::name_of_shard(parts_.runtime.place.shard)};
+  host_.await_linearizable(
+      [this, own, done = std::move(done)](std::optional<rejection> why) { why ? done(std::move(why)) : copies_.start(own, done); });
+}
+
 running_actors shard_member::start_actors(storage::store& on, std::function<void(const std::string&)> on_failure) {
   auto runtime = parts_.runtime;
   runtime.seed = parts_.env->random();
@@ -121,7 +131,8 @@ host_dependencies shard_member::host_dependencies_of() {
   h.env = parts_.env;
   h.connect = parts_.connect;
   h.cluster = parts_.cluster.name;
-  h.node = parts_.cluster.node;
+  h.is_standalone = parts_.cluster.is_standalone();
+  h.node = node_name();
   h.listen = parts_.cluster.peer_connections.listen;
   h.join = parts_.cluster.join;
   h.remove_after = parts_.cluster.remove_after;
@@ -136,10 +147,17 @@ host_dependencies shard_member::host_dependencies_of() {
   h.shards_led = parts_.shards_led;
   h.seed = parts_.env->random();
   h.replica = replica_dependencies_of(parts_.directory, parts_.store);
+  h.replica.open_state = [this, open = h.replica.open_state](const std::filesystem::path& directory) {
+    auto state = open(directory);
+    if (const auto warning = state->integrity_warning(); !warning.empty()) {
+      storage::require_intact_pages(directory, warning);  // before anything reads them
+      parts_.verify_suspect_state(*state);
+    }
+    return state;
+  };
   if (!parts_.recent_commits.empty()) h.replica.storage.recent_commits = parts_.recent_commits.at(h.placement.shard);
   h.replica.started_at = parts_.started_at;
-  const auto of_node = h.is_one_of_several ? parts_.directory.parent_path() : parts_.directory;
-  h.replica.storage.purge.leftovers.push_back(of_node / "arriving" / partial_file_name("state", h.placement.shard));
+  h.replica.storage.purge.leftovers.push_back(parts_.directory.parent_path() / "arriving" / partial_file_name("state", h.placement.shard));
   h.start_actors = [this](storage::store& on, auto on_failure) { return start_actors(on, std::move(on_failure)); };
   h.fitness = parts_.fitness;
   h.is_node_ready = [this] { return whole().facade().ready(); };
@@ -173,7 +191,7 @@ shard_reader::parts shard_member::reader_dependencies_of() {
           .time = *parts_.node.time,
           .env = parts_.env,
           .seed = parts_.env->random(),
-          .node = parts_.cluster.node,
+          .node = node_name(),
           .leader = [this] { return facade_.forwarder()->leader().node; },
           .send = [this](const std::string& node, std::string message) { host_.send(node, reader_channel, std::move(message)); },
           .runtime = parts_.runtime,
@@ -207,17 +225,18 @@ facade_dependencies shard_member::facade_dependencies_of() {
           .queries = queries_,
           .time = *parts_.node.time,
           .host = host_,
-          .node = parts_.cluster.node,
+          .node = node_name(),
           .seed = parts_.env->random(),
           .send = [this](const std::string& node, std::string message) { host_.send(node, command_channel, std::move(message)); },
           .send_request = [this](const std::string& node, std::string m) { return host_.send(node, request_channel, std::move(m)); },
           .faults = fault_dependencies_of(),
-          .backup = [this](const backup_request& wanted, auto done) { copies_.start(wanted, std::move(done)); },
+          .backup = std::bind_front(&shard_member::back_up, this),
           .metrics = [this] { return parts_.node.metrics->text(); },
           .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); },
           .reader = reader_.get(),
           .transport = parts_.node.transport.get(),
-          .settings = &parts_.runtime.system};
+          .settings = &parts_.runtime.system,
+          .is_standalone = parts_.cluster.is_standalone()};
 }
 
 }  // namespace crema::cluster

@@ -14,7 +14,7 @@ namespace crema::cluster {
 transport_factory transport_factory_of(const member_dependencies& p, const std::string& cluster);
 
 /// One shard on this node: its host, its facade and, while the node leads it, its actors. Thread-safe.
-class shard_member final : public member {
+class shard_member final {
  public:
   struct parts : member_dependencies {
     transport_factory connect;
@@ -24,23 +24,22 @@ class shard_member final : public member {
     std::shared_ptr<faulty_machine> machine = {};
     std::shared_ptr<fitness_monitor> fitness = {};
     std::uint64_t shards_led = 1;                                  ///< by each node, about
-    member* whole = nullptr;                                       ///< that has all shards; null: this is the only one
+    member* whole = nullptr;                                       ///< that has all shards
     std::function<std::optional<std::string>()> old_numbers = {};  ///< storage::shard_map::list_old(); nothing: not known yet
 
     /// Makes what all shards of a node share.
     static parts of_node(const member_dependencies& p, transport_factory connect);
   };
   explicit shard_member(parts p);
-  ~shard_member() override { stop(); }
+  ~shard_member() { stop(); }
 
-  shard_facade& facade() noexcept override { return facade_; }
-  shard_host& host(shard_id /*shard*/) noexcept override { return host_; }
-  bool is_confirmed_leader(shard_id shard) override;
-  std::vector<feed_source*> feeds() override { return {&feed_}; }
-  void start() override;
-  void stop() override;
-  void cancel_backups() override { copies_.cancel(); }
-  void reload_certificates() override { host_.reload_certificates(); }
+  shard_facade& facade() noexcept { return facade_; }
+  shard_host& host() noexcept { return host_; }
+  feed_source& feed() noexcept { return feed_; }
+  bool is_confirmed_leader() const;
+  void start();
+  void stop();
+  void cancel_backups() { copies_.cancel(); }
 
   /// Its actors are null where another node leads.
   actors::stored_feed::leader leading() const;
@@ -51,7 +50,8 @@ class shard_member final : public member {
   void ask_for_watermark(std::uint64_t wanted);
 
  private:
-  member& whole() noexcept { return parts_.whole != nullptr ? *parts_.whole : *this; }
+  member& whole() noexcept { return *parts_.whole; }
+  std::string node_name() const { return parts_.cluster.is_standalone() ? standalone_node_name : parts_.cluster.node; }
   host_dependencies host_dependencies_of();
   void prepare_for_total_loss(host_settings& h, std::span<const std::uint16_t> contexts);
   shard_reader::parts reader_dependencies_of();
@@ -59,6 +59,7 @@ class shard_member final : public member {
   facade_dependencies facade_dependencies_of();
   void on_shard_message(const std::string& from, std::string_view message);
   void on_watermark_message(const std::string& from, watermark_message m);
+  void back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done);
   running_actors start_actors(storage::store& on, std::function<void(const std::string&)> on_failure);
 
   const parts parts_;

@@ -23,6 +23,7 @@ std::uint64_t expected_nodes(const node_settings& c) {
 
 // A node with other shards or microservices is refused. A microservice may gain a context, and a spare one may be taken.
 std::string cluster_name_of(const node_settings& c, const system_declaration& system) {
+  if (c.shards == 1) return c.name;
   const auto each = shards_per_microservice(system, c.shards);
   auto name = c.name + " with " + std::to_string(each) + (each == 1 ? " shard" : " shards");
   if (system.microservices.empty()) return name;
@@ -46,6 +47,18 @@ member_dependencies with_small_log(member_dependencies p) {
   return p;
 }
 
+// Shards that were closed need no log.
+void discard_if_damaged_and_unneeded(storage::shared_log& log, const member_dependencies& p) try {
+  (void)log.resume({}, 0);
+} catch (const storage::storage_error& e) {
+  if (e.code() != storage::storage_errc::corrupt) throw;
+  for (shard_id shard = 0; shard < p.cluster.shards; ++shard) {
+    const auto state = storage::open_state_store(p.directory / storage::name_of_shard(shard), p.store);
+    if (const auto place = storage::read_state_position(*state->read()); !place || !place->closed) throw;
+  }
+  log.discard(log.directory());
+}
+
 }  // namespace
 
 sharded_member::sharded_member(const member_dependencies& p)
@@ -64,14 +77,13 @@ sharded_member::sharded_member(const member_dependencies& p)
   const auto now = p.node.time->wall();
   const auto of_node = shard_member::parts::of_node(is_gateway(p) ? with_small_log(p) : p, {});
   log_ = of_node.store.log.node_log;
+  discard_if_damaged_and_unneeded(*log_, p);
   const auto of_each_node = [nodes = expected_nodes(p.cluster)](std::uint64_t all) { return (all + nodes - 1) / nodes; };
   const bool is_split = !system.microservices.empty();
   const auto shards_led = is_split ? shards_per_microservice(system, shards) : of_each_node(shards);
   const auto replicas_here = is_split                  ? shards_led + 1
                              : p.cluster.replicas == 0 ? shards
                                                        : of_each_node(std::uint64_t{shards} * p.cluster.replicas);
-  for (shard_id shard = 0; shard < shards; ++shard)  // before the first becomes a replica, which a standalone node cannot open
-    require_replica_or_closed(replica_dependencies_of(p.directory / storage::name_of_shard(shard), p.store));
   const auto busy_slots = is_split ? std::make_shared<actors::node_slots>(system.contexts.size()) : nullptr;
   for (shard_id shard = 0; shard < shards; ++shard) {
     auto of_shard = of_node;
@@ -92,10 +104,12 @@ sharded_member::sharded_member(const member_dependencies& p)
       of_shard.store.state.preallocate_bytes = 0;
     }
     of_shard.store.log.new_log_id = env_->random();
-    of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
+    if (shards > 1) {
+      of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
+      of_shard.node.shard_map = shard_map_.get();
+    }
     of_shard.node.name = p.cluster.node;
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
-    of_shard.node.shard_map = shard_map_.get();
     of_shard.node.is_shard_down = [this](shard_id other) { return host(other).is_down(); };
     of_shard.node.is_shard_restarting = [this](shard_id other) { return host(other).is_restarting(); };
     if (p.make_copy) of_shard.node.copy = p.make_copy({shard, shards});
@@ -114,20 +128,21 @@ sharded_member::sharded_member(const member_dependencies& p)
     };
     of_shard.on_promise = std::bind_front(&shard_levelling::receive, &levelling_, shard);
     auto& added = shards_.emplace_back(std::move(of_shard));
-    levelling_.add({added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host(shard)),
+    levelling_.add({added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host()),
                     [&added] { return added.leading().here; }, std::bind_front(&shard_member::ask_for_watermark, &added)});
     intents_.add({added.facade(), std::bind_front(&shard_reader::fetch_open_entries, &added.reader())});
   }
+  if (shards == 1) return;
   shard_router::parts facade{levelling_.facades(), p.runtime.sort_rows_max, env_->random(), shard_map_.get(), &levelling_};
   facade.loads_shard_map = p.cluster.replicas != 0 || is_split;
   facade.has_joined = [this] { return has_joined_.load(); };
   facade.intents = &intents_;
-  facade_ = std::make_unique<shard_router>(std::move(facade));
+  router_ = std::make_unique<shard_router>(std::move(facade));
 }
 
 std::vector<feed_source*> sharded_member::feeds() {
   std::vector<feed_source*> all;
-  for (auto& s : shards_) all.push_back(s.feeds().front());
+  for (auto& s : shards_) all.push_back(&s.feed());
   return all;
 }
 
@@ -135,6 +150,7 @@ void sharded_member::start() {
   log_->purge_unclaimed();
   if (storage::begin_empty_marker.exists(directory_)) storage::begin_empty_marker.remove(directory_);  // the shards have seen it
   for (auto& s : shards_) s.start();
+  if (!router_) return;
   levelling_.start();
   joining_->wake();
 }
@@ -152,13 +168,13 @@ void sharded_member::cancel_backups() {
 }
 
 void sharded_member::reload_certificates() {
-  for (auto& s : shards_) s.reload_certificates();
+  for (auto& s : shards_) s.host().reload_certificates();
 }
 
 // After a start, the node is not ready before it does its part in every shard: a rolling restart relies on that. Only a shard that stays
 // without a leader, or a microservice that is down, is not waited for.
 instant sharded_member::step_joining() {
-  constexpr std::chrono::milliseconds again_after{50}, election_max{3000};
+  constexpr std::chrono::milliseconds again_after_min{2}, again_after_max{50}, election_max{3000};
   std::vector<shard_id> serving;
   std::size_t down = 0;
   bool is_missed = false;
@@ -181,7 +197,8 @@ instant sharded_member::step_joining() {
   if (!serving.empty() && !serves_since_) serves_since_ = now;
   has_joined_ = shard_map_->has_loaded() &&
                 (serving.size() + down == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max));
-  return has_joined_ ? event_loop::when_woken : now + again_after;
+  return has_joined_ ? event_loop::when_woken
+                     : now + std::clamp<instant::duration>(now.time_since_epoch() / 20, again_after_min, again_after_max);
 }
 
 void sharded_member::load_shard_map(const std::string& listed) {

@@ -21,9 +21,9 @@ class sharded_member final : public member {
   explicit sharded_member(const member_dependencies& p);
   ~sharded_member() override { stop(); }
 
-  system_facade& facade() noexcept override { return *facade_; }
-  shard_host& host(shard_id shard) noexcept override { return shards_[shard].host(shard); }
-  bool is_confirmed_leader(shard_id shard) override { return shards_[shard].is_confirmed_leader(shard); }
+  system_facade& facade() noexcept override { return router_ ? static_cast<system_facade&>(*router_) : shards_.front().facade(); }
+  shard_host& host(shard_id shard) noexcept override { return shards_[shard].host(); }
+  bool is_confirmed_leader(shard_id shard) override { return shards_[shard].is_confirmed_leader(); }
   std::vector<feed_source*> feeds() override;
   void start() override;
   void stop() override;
@@ -42,7 +42,7 @@ class sharded_member final : public member {
   intent_resolver intents_;                 // before the shards, which answer its reads
   std::deque<shard_member> shards_;
   std::unique_ptr<storage::shard_map> shard_map_;
-  std::unique_ptr<shard_router> facade_;
+  std::unique_ptr<shard_router> router_;  // null if there is one shard: nothing needs to be routed or merged
   shard_levelling levelling_;
 
   mutex mutex_;                                                // for the learning of shard_map_

@@ -25,9 +25,9 @@ std::shared_ptr<process::loop_pool> make_pool(const char* name, std::size_t thre
 
 class system_environment final : public environment {
  public:
-  explicit system_environment(std::shared_ptr<process::loop_pool> replicas)
+  system_environment(std::shared_ptr<process::loop_pool> replicas, std::shared_ptr<process::loop_pool> log)
       : replicas_(replicas ? std::move(replicas) : make_pool("journal", 1, true)),
-        log_(make_pool("log", 1, true)),
+        log_(log ? std::move(log) : make_pool("log", 1, true)),
         waiting_(make_pool("cluster", std::max(2U, process::available_cores() / 2), false)) {}
 
   instant now() const noexcept override { return instant(since_boot() - started_); }
@@ -83,8 +83,9 @@ class system_environment final : public environment {
 
 }  // namespace
 
-std::shared_ptr<environment> make_system_environment(std::shared_ptr<process::loop_pool> replicas) {
-  return std::make_shared<system_environment>(std::move(replicas));
+std::shared_ptr<environment> make_system_environment(std::shared_ptr<process::loop_pool> replicas,
+                                                     std::shared_ptr<process::loop_pool> log) {
+  return std::make_shared<system_environment>(std::move(replicas), std::move(log));
 }
 
 }  // namespace crema::cluster

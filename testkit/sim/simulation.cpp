@@ -190,7 +190,7 @@ class seeded_run {
 
  private:
   void live(fault_driver& fault_driver) {
-    const auto stretch = plan_.stretch * (plan_.nodes > 1 || plan_.splits ? shards_ : 1);  // each shard takes steps
+    const auto stretch = plan_.stretch * (plan_.is_on_cluster() || plan_.splits ? shards_ : 1);  // each shard takes steps
     for (std::uint64_t step = 0; step < steps * stretch; ++step) {
       if (step % stretch == 0 && fault_driver.fire_fault(step / stretch) == fault_kind::restore) {
         simulated_clients_.forget_responses();
@@ -251,7 +251,7 @@ class seeded_run {
     if (workload_.uses_tokens) p.server.tokens = required_tokens();
     if (external_world_.has_services()) p.clock_error_max = clock_error_max;
     if (plan_.splits) shards_ = total_shards(p.declare(), plan_.shards);
-    if (plan_.nodes > 1) return make_cluster(p, plan_.nodes, shards_, schedule_, out_.found);
+    if (plan_.is_on_cluster()) return make_cluster(p, plan_.nodes, shards_, schedule_, out_.found);
     return make_one_node(p, plan_.on_files, shards_, schedule_, out_.found);
   }
 
@@ -366,7 +366,7 @@ class seeded_run {
   /// Without its journal.
   final_state state_of(testing::virtual_node& n, const system_facade& facade) const {
     final_state end{n.system(),        furniture_.node.system, facade, *n.disk(), {}, simulated_clients_.requests(),
-                    n.sink->delivered, plan_.nodes > 1};
+                    n.sink->delivered, plan_.is_on_cluster()};
     end.refusal_may_be_one_event = workload_.refusal_may_be_one_event;
     if (timers_end_ms_) end.timers_end_ms = n.shared().time.wall().ms;
     end.shards = {&n};

@@ -34,6 +34,9 @@ struct run_plan {
   /// Splits the system into random microservices, each with `shards`. In a cluster, one of them may have three nodes; the others have one,
   /// and there is a gateway.
   bool splits = false;
+  bool is_standalone = false;  ///< the one node is assembled as `crema serve` does it: a cluster of one, on files
+
+  bool is_on_cluster() const noexcept { return nodes > 1 || is_standalone; }
 };
 
 struct run_result {

@@ -329,18 +329,14 @@ def test_a_standalone_node_with_shards_is_restored_and_becomes_a_cluster(make_no
     books_balance(last)
 
 
-def test_a_standalone_node_with_one_unclosed_shard_is_refused_as_a_whole_and_closes_it(make_node, cluster_with):
+def test_a_standalone_node_that_was_killed_becomes_a_cluster_with_all_its_orders(make_node, cluster_with):
     node = make_node(SHARDS)
     last = an_order_in_each_shard(node)[2]
     phone = node.get(f"/orders/{last}").json()["phoneNumber"]
     node.restart()
     place(node, phone)
+    count = total(node, "orders")
     node.kill9()
-    refused = run("serve", "--data", node.data, "--listen", "127.0.0.1:0", "--node", "n1", "--cluster-listen", "127.0.0.1:0",
-                  "--set", "cluster.tls=false", "--set", "cluster.shards=3")
-    assert refused.returncode == 1 and "was not closed cleanly" in refused.stderr
-    count = total(node.start(), "orders")
-    node.stop()
     assert total(cluster_with(node.data, 0).nodes["n2"], "orders") == count
 
 

@@ -72,6 +72,21 @@ TEST_CASE("simulation: the same seed produces the same hash on a cluster") {
   }
 }
 
+TEST_CASE("simulation: given a standalone node as a cluster of one, when it crashes and loses power, then every invariant holds") {
+  std::uint64_t seed = 0, lives = 0;
+  for (const auto& s : all_workloads())
+    for (const shard_id shards : {1U, 1U, 3U}) {
+      ++seed;
+      const auto result =
+          run(s, {.seed = seed, .faults = faults_of(seed, place::on_cluster), .broken = {}, .shards = shards, .is_standalone = true});
+      CAPTURE(s.system, seed, shards);
+      CHECK(result.found.all() == std::vector<std::string>{});
+      CHECK(result.granted > 0);
+      lives += result.lives;
+    }
+  CHECK(lives > 2 * seed);
+}
+
 TEST_CASE("simulation: given a rule is broken on purpose, when 200 seeds run, then it is found in every system that has it", "[nightly]") {
   int broken = 0;
   for (const auto& name : canary_names())

@@ -99,14 +99,14 @@ storage::node_store_options simulated_cluster::store_options() {
 cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
   cluster::member_dependencies p;
   p.env = m.life;
-  p.cluster.node = m.name;
+  if (!plan_.is_standalone) p.cluster.node = m.name;
   p.cluster.shards = plan_.shards;
   p.cluster.replicas = plan_.replicas;
   p.cluster.spare_microservices = untaken_microservices(*plan_.system);
   if (!plan_.microservices.empty()) p.cluster.microservice = plan_.microservices.at(m.index);
   p.cluster.peer_connections.listen = address_of_node(m.index);
   p.cluster.peer_connections.expiries = std::make_shared<tls::certificate_expiries>(*m.metrics);
-  for (std::size_t other = 0; other < plan_.nodes; ++other) p.cluster.join.push_back(address_of_node(other));
+  for (std::size_t other = 0; other < plan_.nodes && !plan_.is_standalone; ++other) p.cluster.join.push_back(address_of_node(other));
   p.directory = directory_of(m);
   p.store = store_options();
   p.runtime = plan_.actors;
@@ -251,10 +251,11 @@ bool simulated_cluster::take_step(machine& m, testing::rng& schedule, std::uint6
 }
 
 simulated_cluster::machine* simulated_cluster::leader(shard_id shard) {
-  for (auto& m : machines_)
-    if (auto& s = m.seats[shard];
-        s.runs && s.actors.node().runs() && m.member->host(shard).leads() && m.member->facade().shard(shard).others()->leader_is_local())
-      return &m;
+  for (auto& m : machines_) {
+    if (auto& s = m.seats[shard]; !s.runs || !s.actors.node().runs() || !m.member->host(shard).leads()) continue;
+    auto& facade = m.member->facade().shard(shard);
+    if (plan_.is_standalone ? facade.ready() : facade.others()->leader_is_local()) return &m;
+  }
   return nullptr;
 }
 
@@ -281,7 +282,7 @@ std::string simulated_cluster::why_not_converged(shard_id shard) {
   if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);
-    const auto name = name_of_node(m.index);
+    const auto name = plan_.is_standalone ? cluster::standalone_node_name : name_of_node(m.index);
     const bool is_placed = std::ranges::count(placed, name) > 0;
     if (is_placed && !(view.is_voter(name) && host.has_replica())) return name + " does not vote";
     if (!is_placed && host.state().read()->get(storage::table::meta, "format")) return name + " keeps a replica without a place";

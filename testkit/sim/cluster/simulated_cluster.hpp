@@ -66,6 +66,7 @@ class simulated_cluster {
     std::function<void(machine&, cluster::member_dependencies&)> before_start = {};
     std::vector<std::string> microservices = {};  ///< by node, as in node_row; empty: the system is not split
     bool journals_linger = false;                 ///< deferrable steps wait as long as on a real node; else they commit at any time
+    bool is_standalone = false;                   ///< its only node has no name and no peers
   };
   static constexpr auto never = ~std::uint64_t{0};
 
