@@ -65,17 +65,18 @@ consensus::consensus(const consensus_options& o, const stored_replica& stored) :
   raft_.reset(crema_raft_open(&options));
 }
 
-void consensus::tick() { crema_raft_tick(raft_.get()); }
+void consensus::tick() { crema_raft_tick(changing()); }
 
-void consensus::skip_ticks(std::uint32_t ticks, std::uint32_t silence_max) { crema_raft_skip_ticks(raft_.get(), ticks, silence_max); }
+void consensus::skip_ticks(std::uint32_t ticks, std::uint32_t silence_max) { crema_raft_skip_ticks(changing(), ticks, silence_max); }
 
-void consensus::defer_elections(bool yes) { crema_raft_defer_elections(raft_.get(), static_cast<std::uint8_t>(yes)); }
+void consensus::defer_elections(bool yes) { crema_raft_defer_elections(changing(), static_cast<std::uint8_t>(yes)); }
 
-heard consensus::step(std::string_view message) { return static_cast<heard>(crema_raft_step(raft_.get(), view(message))); }
+heard consensus::step(std::string_view message) { return static_cast<heard>(crema_raft_step(changing(), view(message))); }
 
 std::optional<work> consensus::take_work() {
   crema_raft_work found;
   if (crema_raft_take_work(raft_.get(), &found) == 0) return std::nullopt;
+  status_.reset();
   work w;
   w.number = found.number;
   if (const auto* const b = found.ballot; b != nullptr) w.cast = ballot{b->term, b->vote, b->committed};
@@ -91,39 +92,39 @@ std::optional<work> consensus::take_work() {
   return w;
 }
 
-void consensus::persisted(std::uint64_t number) { crema_raft_persisted(raft_.get(), number); }
+void consensus::persisted(std::uint64_t number) { crema_raft_persisted(changing(), number); }
 
 std::optional<std::uint64_t> consensus::propose(std::string_view payload) {
-  const auto index = crema_raft_propose(raft_.get(), view(payload));
+  const auto index = crema_raft_propose(changing(), view(payload));
   return index != 0 ? std::optional(index) : std::nullopt;
 }
 
 bool consensus::change_members(const std::vector<replica_id>& voters, const std::vector<replica_id>& learners) {
-  return crema_raft_change_members(raft_.get(), view(voters), view(learners)) != 0;
+  return crema_raft_change_members(changing(), view(voters), view(learners)) != 0;
 }
 
-bool consensus::read_index(std::uint64_t read) { return crema_raft_read_index(raft_.get(), read) != 0; }
-void consensus::campaign() { crema_raft_campaign(raft_.get()); }
-void consensus::transfer_to(replica_id next) { crema_raft_transfer(raft_.get(), next); }
+bool consensus::read_index(std::uint64_t read) { return crema_raft_read_index(changing(), read) != 0; }
+void consensus::campaign() { crema_raft_campaign(changing()); }
+void consensus::transfer_to(replica_id next) { crema_raft_transfer(changing(), next); }
 
 void consensus::supply(const std::vector<entry>& entries) {
   const auto all = view(entries);
-  crema_raft_supply_entries(raft_.get(), {all.data(), all.size()});
+  crema_raft_supply_entries(changing(), {all.data(), all.size()});
 }
 void consensus::supply(const snapshot_offer& snapshot) {
   const auto s = view(snapshot.of, snapshot.payload);
-  crema_raft_supply_snapshot(raft_.get(), &s);
+  crema_raft_supply_snapshot(changing(), &s);
 }
-void consensus::report_unreachable(replica_id to) { crema_raft_report_unreachable(raft_.get(), to); }
+void consensus::report_unreachable(replica_id to) { crema_raft_report_unreachable(changing(), to); }
 void consensus::report_snapshot(replica_id to, bool arrived) {
-  crema_raft_report_snapshot(raft_.get(), to, static_cast<std::uint8_t>(arrived));
+  crema_raft_report_snapshot(changing(), to, static_cast<std::uint8_t>(arrived));
 }
 
 std::uint64_t consensus::term_of(std::uint64_t index) const { return crema_raft_term_of(raft_.get(), index); }
 
-consensus_status consensus::status() const {
+void consensus::read_status() const {
   const auto s = crema_raft_get_status(raft_.get());
-  return {s.term, s.leader, static_cast<role>(s.role), s.committed, s.last, s.is_replicated != 0};
+  status_ = {s.term, s.leader, static_cast<role>(s.role), s.committed, s.last, s.is_replicated != 0};
 }
 
 }  // namespace crema::cluster

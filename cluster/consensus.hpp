@@ -172,9 +172,21 @@ class consensus {
 
   /// Of the entry that this index has now; 0 where the log does not reach.
   std::uint64_t term_of(std::uint64_t index) const;
-  consensus_status status() const;
+  /// Cheap while nothing changes: a step of the owner asks many times.
+  consensus_status status() const {
+    if (!status_) read_status();
+    return *status_;
+  }
 
  private:
+  void read_status() const;
+  // For a call that may change the status.
+  crema_raft* changing() noexcept {
+    status_.reset();
+    return raft_.get();
+  }
+
+  mutable std::optional<consensus_status> status_;
   std::unique_ptr<crema_raft, void (*)(crema_raft*)> raft_;
 };
 

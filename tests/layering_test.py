@@ -133,7 +133,7 @@ ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|st
 MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
 UNCHECKED_LOCK = re.compile(r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock)\b")
 # Snapshots and transactions own these locks, and the thread safety analysis follows a lock only within a function.
-WITH_UNCHECKED_LOCKS = ("cluster/host/shared_state.", "storage/kv/lmdb/lmdb_store.cpp")
+WITH_UNCHECKED_LOCKS = ("cluster/host/reads/shared_state.", "storage/kv/lmdb/lmdb_store.cpp")
 WORDS_OF_A_TRADE = re.compile(r"[Ss]hop|[Pp]hone")
 
 # The order of folders and files within a layer, lowest first. Each may include itself and earlier entries. An unlisted file ranks above all

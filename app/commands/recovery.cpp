@@ -9,7 +9,7 @@
 
 #include "actors/execution/clock.hpp"
 #include "app/commands/shard_sources.hpp"
-#include "cluster/host/membership.hpp"
+#include "cluster/host/members/membership.hpp"
 #include "cluster/member/member.hpp"
 #include "config/settings.hpp"
 #include "core/base/process/process.hpp"

@@ -26,7 +26,7 @@ class fitness_monitor {
     std::atomic<instant> busy_since{idle};  ///< the start of its present step
     std::atomic<bool> is_full{false}, is_damaged{false}, leads{false};
     std::atomic<bool> is_unrepairable{false}, awaits_snapshot{false};  ///< only under a damaged leader
-    /// The term in which it knows its leader, and has applied its whole log; 0: it is not idle. See shard_machine_quiescence.cpp.
+    /// The term in which it knows its leader, and has applied its whole log; 0: it is not idle. See quiescence.hpp.
     std::atomic<std::uint64_t> idle_term{0};
 
     bool is_stalled(instant now) const noexcept { return busy_since.load() < now - report_age_max; }

@@ -10,8 +10,9 @@
 #include <memory>
 #include <string>
 
+#include "cluster/environment.hpp"
 #include "cluster/facade/command_forwarder.hpp"
-#include "cluster/host/shard_machine.hpp"
+#include "cluster/host/shard_status.hpp"
 
 namespace crema::cluster {
 

@@ -11,7 +11,7 @@
 #include "cluster/consensus.hpp"
 #include "cluster/fitness/fitness_view.hpp"
 #include "cluster/host/host_messages.hpp"
-#include "cluster/host/membership.hpp"
+#include "cluster/host/members/membership.hpp"
 #include "cluster/transport/peer_transport.hpp"
 #include "core/queries/condition.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "cluster/byte_layout.hpp"
 #include "cluster/consensus.hpp"
-#include "cluster/host/state_comparison.hpp"
+#include "cluster/host/repair/state_comparison.hpp"
 #include "core/base/telemetry/log.hpp"
 
 namespace crema::cluster {

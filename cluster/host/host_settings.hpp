@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/host/membership.hpp"
+#include "cluster/host/members/membership.hpp"
 #include "cluster/replica.hpp"
 
 namespace crema::cluster {

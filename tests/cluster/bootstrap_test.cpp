@@ -1,5 +1,5 @@
 // Which node bootstraps a cluster when all nodes start with empty directories.
-#include "cluster/host/membership.hpp"
+#include "cluster/host/bootstrap/bootstrap.hpp"
 
 #include <catch2/catch.hpp>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "cluster/host/linearizable_reads.hpp"
 
 #include <catch2/catch.hpp>
-#include "cluster/host/leader_lease.hpp"
+#include "cluster/host/reads/leader_lease.hpp"
 
 namespace crema::cluster::leader_lease_test {
 

@@ -1,4 +1,4 @@
-#include "cluster/host/leader_pacing.hpp"
+#include "cluster/host/replication/leader_pacing.hpp"
 
 #include <catch2/catch.hpp>
 

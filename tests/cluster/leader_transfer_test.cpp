@@ -1,4 +1,4 @@
-#include "cluster/host/leader_transfer.hpp"
+#include "cluster/host/leadership/leader_transfer.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <functional>
 
-#include "cluster/host/membership.hpp"
+#include "cluster/host/members/membership.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/disk/scratch_disk.hpp"

@@ -1,4 +1,4 @@
-#include "cluster/host/shared_state.hpp"
+#include "cluster/host/reads/shared_state.hpp"
 
 #include <utility>
 

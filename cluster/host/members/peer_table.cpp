@@ -1,4 +1,4 @@
-#include "cluster/host/peer_table.hpp"
+#include "cluster/host/members/peer_table.hpp"
 
 #include <algorithm>
 #include <utility>

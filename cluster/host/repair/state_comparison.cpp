@@ -1,4 +1,4 @@
-#include "cluster/host/state_comparison.hpp"
+#include "cluster/host/repair/state_comparison.hpp"
 
 #include <xxhash.h>
 

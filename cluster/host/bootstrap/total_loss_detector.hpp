@@ -1,0 +1,33 @@
+// Notices that all nodes of a microservice have lost its shard's data. The shard then begins empty if it has only views, or if an operator
+// has accepted the loss. Otherwise the node stops.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <stdexcept>
+#include <string>
+
+#include "cluster/host/shard_context.hpp"
+
+namespace crema::cluster {
+
+class total_loss_detector {
+ public:
+  explicit total_loss_detector(shard_context& shard) : shard_(shard) {}
+
+  /// Notes a node that may have a replica.
+  void hear(const bootstrap_message& m);
+  /// Notes whether the node has data.
+  void hear(const announcement& a);
+  /// Call it periodically. `cluster_heard_of`: as in shard_founder. Throws std::invalid_argument if the node must stop.
+  void check(std::uint64_t cluster_heard_of);
+
+ private:
+  shard_context& shard_;
+  std::map<std::string, instant> empty_nodes_;  // that may have a replica: when each last said that it has no data
+  std::optional<instant> seems_lost_since_;
+  bool begins_empty_ = shard_.settings.begins_empty;  // until any replica turns out to have data
+};
+
+}  // namespace crema::cluster

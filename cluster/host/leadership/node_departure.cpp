@@ -1,0 +1,70 @@
+#include "cluster/host/leadership/node_departure.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace crema::cluster {
+
+void node_departure::begin(std::function<void()> done) {
+  on_left_ = std::move(done);
+  stopping_since_ = shard_.now;
+}
+
+// An autoscaler may never start it again, and the remaining nodes need not be a majority with its vote.
+bool node_departure::is_leaving_cluster() const {
+  return on_left_ && shard_.settings.leaves_on_stop && std::ranges::count(shard_.settings.join, shard_.peers.own_address()) == 0;
+}
+
+bool node_departure::has_left_cluster() const {
+  const auto& metadata = shard_.replica.leader_metadata();
+  return !is_member(metadata && metadata->applied >= shard_.replica->applied() ? metadata->who : shard_.replica->who(),
+                    shard_.replica->id());
+}
+
+// The node may have been elected meanwhile, or its first successor has failed.
+bool node_departure::advance(bool knows_cluster) {
+  if (transfers_.is_under_way()) return false;
+  constexpr std::chrono::seconds removed_within{10};  // after that, the shard has lost a voter, as if the node had failed
+  const bool may_wait = is_leaving_cluster() && shard_.now - stopping_since_ < removed_within;
+  const bool awaits_removal = may_wait && !has_left_cluster();
+  // An announcement can be lost, so the node goes on announcing its departure until the leader has erased its row.
+  const auto& metadata = shard_.replica.leader_metadata();
+  const bool is_listed = shard_.replica.has_fresh_metadata(shard_.now) && metadata && metadata->nodes.contains(shard_.settings.node);
+  if (shard_.raft().as == role::leader) {
+    if (!std::exchange(has_retried_leaving_, true) || (awaits_removal && !ranking_.candidates().empty())) {
+      transfers_.begin(ranking_.candidates());
+      return true;
+    }
+  } else if (awaits_removal || (may_wait && is_listed)) {
+    return false;
+  }
+  if (is_leaving_cluster() && knows_cluster && !std::exchange(has_announced_departure_, true))
+    announcer_.announce(true);  // so that its row goes, too
+  if (announce_stop()) std::exchange(on_left_, [] {})();
+  return false;
+}
+
+// Returns true once the node may go. It waits for receipts, because the transport drops what it has not written when it closes.
+bool node_departure::announce_stop() {
+  constexpr std::chrono::seconds receipts_within{1};
+  const auto raft = shard_.raft();
+  if (raft.as != role::leader) return true;
+  if (!stop_notices_) {
+    stop_notices_ = {{}, shard_.now + receipts_within, shard_.now};
+    for (const auto& [name, row] : shard_.view().nodes)
+      if (!has(shard_.replica->who().voters, row.replica)) stop_notices_->nodes.insert(name);
+  }
+  auto& [nodes, given_up_at, resent_at] = *stop_notices_;
+  if (shard_.now >= resent_at) {
+    resent_at = shard_.now + tick_interval;
+    std::erase_if(nodes, [&](const std::string& node) { return !shard_.send(node, stop_channel, encode(stop_notice{raft.term})); });
+  }
+  return nodes.empty() || shard_.now >= given_up_at;
+}
+
+void node_departure::confirm(const std::string& node) {
+  if (stop_notices_) stop_notices_->nodes.erase(node);
+}
+
+}  // namespace crema::cluster

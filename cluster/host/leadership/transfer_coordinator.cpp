@@ -1,0 +1,85 @@
+#include "cluster/host/leadership/transfer_coordinator.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace crema::cluster {
+
+void transfer_coordinator::begin(std::vector<replica_id> candidates, membership::answer done) {
+  if (hand_over_) hand_over_->done(rejection::conflict("Another leadership transfer has started; try again."));
+  const auto transfer_timeout = (shard_.settings.replica.consensus.election_ticks + 2) * tick_interval;
+  hand_over_ = {{std::move(candidates), shard_.raft().term, shard_.now, transfer_timeout}, std::move(done)};
+}
+
+void transfer_coordinator::choose(const std::string& node, membership::answer done) {
+  const auto next = ranking_.candidate(node);
+  if (!next) return done(next.why());
+  const bool stores_choice = shard_.settings.is_one_of_several;  // only the balancing of several shards would undo the choice
+  if (*next == shard_.replica->id()) return stores_choice ? membership::choose_leader(*shard_.replica, node, done) : done(std::nullopt);
+  begin({*next}, std::move(done));
+  hand_over_->stores_choice = stores_choice;
+}
+
+void transfer_coordinator::resign() {
+  has_resigned_ = true;
+  const probe_reply refusal{shard_.replica->id(), shard_.status().lead.term, 0, false};
+  shard_.send(shard_.leader_name(), probe_reply_channel, encode(refusal));  // it may have accepted a probe
+  if (shard_.replica->is_ready_to_lead() && !has_successor()) begin(ranking_.candidates());
+}
+
+void transfer_coordinator::drop(replica_id candidate) {
+  if (hand_over_) hand_over_->transfer.drop(candidate);
+}
+
+void transfer_coordinator::receive(const probe_reply& reply) {
+  if (hand_over_) hand_over_->transfer.receive_response(reply, shard_.now);
+}
+
+void transfer_coordinator::advance(bool has_actors) {
+  if (!hand_over_) return;
+  auto& transfer = hand_over_->transfer;
+  const auto raft = shard_.raft();
+  if (transfer.successor() != 0 && std::exchange(hand_over_->stores_choice, false))
+    shard_.replica->propose(put_chosen_leader(shard_.peers.name_of(transfer.successor())), [](proposal_result) {});
+  switch (transfer.step(raft, has_actors, shard_.now)) {
+    case leader_transfer::action::wait: return;
+    case leader_transfer::action::probe:
+      for (const auto id : transfer.candidates())
+        shard_.send(shard_.peers.name_of(id), probe_channel,
+                    encode(transfer_probe{raft.term, transfer.probe(), shard_.replica->applied()}));
+      return;
+    case leader_transfer::action::ask_raft:
+      reads_.give_up_lease(raft.term);
+      return shard_.replica->agreement().transfer_to(transfer.successor());
+    case leader_transfer::action::finish: break;
+  }
+  const auto over = std::exchange(hand_over_, std::nullopt);
+  if (over->transfer.failure() && over->transfer.successor() != 0) {
+    constexpr std::chrono::seconds backoff{10};
+    backs_off_until_ = shard_.now + backoff;
+    shard_.replica->agreement().transfer_to(shard_.replica->id());  // cancels it, if Raft has missed ticks and still refuses proposals
+    membership::revoke_choice(*shard_.replica, shard_.peers.name_of(over->transfer.successor()));
+  }
+  over->done(over->transfer.failure());
+}
+
+void transfer_coordinator::answer_probe() {
+  const bool accepts = !has_resigned_ && !ranking_.must_give_way(shard_.settings.node, shard_.leader_name());
+  if (shard_.raft().term != probe_->term) return probe_.reset();
+  if (accepts && shard_.replica->applied() < probe_->applied) return;
+  if (!accepts || reaches_majority())
+    shard_.send(shard_.leader_name(), probe_reply_channel,
+                encode(probe_reply{shard_.replica->id(), probe_->term, probe_->number, accepts}));
+  probe_.reset();
+}
+
+// In both directions: it needs their votes.
+bool transfer_coordinator::reaches_majority() const {
+  const auto& view = shard_.view();
+  const auto& leader = shard_.leader_name();
+  const auto is_in_touch = [&](const std::string& node) { return node == leader || (view.is_voter(node) && view.reports.contains(node)); };
+  return 1 + std::ranges::count_if(shard_.ports.peer_connections.reachable(), is_in_touch) > std::ssize(view.who.voters) / 2;
+}
+
+}  // namespace crema::cluster

@@ -1,0 +1,62 @@
+#include "cluster/host/members/shard_availability.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace crema::cluster {
+
+// A process that starts again is elected in a later term. Its metadata may arrive before this node has reconnected to it.
+void shard_availability::update() {
+  const auto& metadata = shard_.replica.leader_metadata();
+  if (leaders_stop_ && metadata && metadata->term > leaders_stop_->term && !is_down()) leaders_stop_.reset();
+  auto& status = shard_.revise();
+  status.is_restarting = leaders_stop_ && metadata && shard_.now < leaders_stop_->awaited_until;
+  status.is_down = !status.is_restarting && is_down();
+}
+
+void shard_availability::hear_of_leader() {
+  if (shard_.status().is_restarting) update();
+  if (shard_.status().is_down && !shard_.awaits_handover()) shard_.revise().is_down = false;
+}
+
+void shard_availability::expect_restart(const std::string& leader, std::uint64_t term) {
+  if (!leaders_stop_ || leaders_stop_->term < term) leaders_stop_ = {term, shard_.now + shard_.settings.restart_time_limit};
+  update();
+  shard_.send(leader, stop_channel, encode(stop_notice{term, true}));
+}
+
+// A node that has never heard from the shard gives its nodes a moment to answer.
+bool shard_availability::is_down() const {
+  constexpr std::chrono::seconds answers_within{1};
+  const auto& view = shard_.view();
+  if (view.placement.microservice.empty() || view.placement.admits(shard_.own_row())) return false;
+  if (view.who.voters.empty()) return shard_.now - started_at_ >= answers_within;
+  if (shard_.awaits_handover()) return true;
+  if (view.is_voter(shard_.settings.node)) return false;  // of a spare shard that is being handed over
+  const auto reached = shard_.ports.peer_connections.reachable();
+  const auto voters = std::ranges::count_if(reached, [&](const std::string& node) { return view.is_voter(node); });
+  return 2 * voters <= std::ssize(view.who.voters) && std::ranges::count(reached, shard_.leader_name()) == 0;
+}
+
+void shard_availability::update_readiness(bool is_forming) {
+  const readiness_basis basis{shard_.status().revision, is_forming, shard_.readers.has_replica};
+  if (std::exchange(basis_, basis) != basis) shard_.set_takes_requests(!is_forming && takes_requests());
+}
+
+bool shard_availability::takes_requests() {
+  const auto& view = shard_.view();
+  const auto own = view.nodes.find(shard_.settings.node);
+  if (own == view.nodes.end() || view.drained.contains(shard_.settings.node)) return false;
+  const bool votes = view.is_voter(shard_.settings.node);
+  if (view.replicas == 0) return votes;
+  if (has_been_ready_) return true;
+  if (shard_.own_row().claims_shard && shard_.awaits_handover()) return false;
+  // A rolling restart waits for this. So after a start it is not ready while a shard lacks its vote.
+  const auto placed = view.placed();
+  const auto voters = std::ranges::count_if(view.nodes, [&](const auto& n) { return view.is_voter(n.first); });
+  const bool is_missed = voters < std::ssize(placed) && std::ranges::count(placed, shard_.settings.node) > 0;
+  return has_been_ready_ = own->second.address == shard_.peers.own_address() && (votes ? shard_.readers.has_replica.load() : !is_missed);
+}
+
+}  // namespace crema::cluster

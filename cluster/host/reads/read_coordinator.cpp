@@ -1,0 +1,69 @@
+#include "cluster/host/reads/read_coordinator.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace crema::cluster {
+
+// A leader with a lease answers by itself. Where it does not, the second time Raft is asked.
+bool read_coordinator::advance() {
+  auto& readers = shard_.readers;
+  const auto& replica = shard_.replica;
+  bool has_asked_raft = false;
+  const auto ask = [&](std::uint64_t question) {
+    const auto& leader = shard_.leader_name();
+    if (!leader.empty() && (readers.last_question.exchange(question) != question || !readers.has_replica))
+      return shard_.send(leader, read_channel, encode(question));
+    lease_.asked(question, shard_.raft().term, to_ms(shard_.now));
+    has_asked_raft = true;
+    return replica->agreement().read_index(question);
+  };
+  const auto& metadata = replica.leader_metadata();
+  const auto readable = readers.has_replica || (replica->is_damaged() && !metadata) ? replica->applied() : metadata ? metadata->applied : 0;
+  readers.reads.close(shard_.now, to_ms(shard_.now));
+  if (shard_.status().is_restarting) readers.reads.postpone_expiry(shard_.now);
+  readers.reads.advance(ask, shard_.now, readable);
+  return has_asked_raft;
+}
+
+void read_coordinator::answer(const read_state& s) {
+  lease_.answered(s.read);
+  shard_.readers.reads.answer(s.read, s.index);
+}
+
+void read_coordinator::receive(const std::string& node, std::uint64_t question) {
+  const auto reply = [this, node, question](const std::optional<rejection>& why) {
+    if (why || !shard_.replica->is_ready_to_lead()) return;  // a replica that has begun anew meanwhile would tell index 0
+    if (!shard_.view().is_voter(node)) metadata_.send_to(node);
+    shard_.send(node, read_channel, encode(question, shard_.replica->applied()));
+  };
+  if (!shard_.replica->is_ready_to_lead()) return;  // it will ask again
+  shard_.readers.is_lease_wanted = true;
+  if (shard_.readers.use_lease(to_ms(shard_.now))) return reply(std::nullopt);
+  ask_majority(reply);
+}
+
+void read_coordinator::ask_majority(read_handler go) {
+  shard_.readers.reads.gather([this, go = std::move(go)](const std::optional<rejection>& why) {
+    shard_.ports.post(input::quorum_reply{go, why});
+  });
+}
+
+void read_coordinator::check_leadership(input::leadership_check q) {
+  ask_majority([this, q = std::move(q)](const std::optional<rejection>& why) {
+    const auto raft = shard_.raft();
+    const bool leads = raft.as == role::leader && raft.term == q.term;
+    q.done(leads && why ? std::nullopt : std::optional(leads));
+  });
+}
+
+void read_coordinator::refresh_if(std::atomic<bool>& is_wanted) {
+  if (is_wanted.exchange(false)) shard_.readers.reads.gather([](const std::optional<rejection>&) {});
+}
+
+void read_coordinator::give_up_lease(std::uint64_t term) {
+  shard_.readers.lease_until_ms = 0;
+  lease_.handed_over(term);
+}
+
+}  // namespace crema::cluster

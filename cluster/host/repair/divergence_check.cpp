@@ -1,0 +1,42 @@
+#include "cluster/host/repair/divergence_check.hpp"
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "core/base/telemetry/log.hpp"
+
+namespace crema::cluster {
+
+void divergence_check::on_applied(std::string_view changes) {
+  constexpr std::uint64_t catches_up_from = 100;  // entries behind: nobody waits for its digest
+  if (!asks_for_digest(changes) || shard_.raft().committed > shard_.replica->applied() + catches_up_from) return;
+  if (!comparison_.hash(*shard_.replica->state().read())) shard_.replica->mark_damaged();
+}
+
+void divergence_check::compare(bool leads) {
+  if (!leads) shard_.revise().view.has_diverged = false;
+  if (!leads || !comparison_.take_turn(shard_.now, shard_.settings.shards_led)) return;
+  std::map<std::string, std::uint64_t> digests;
+  for (const auto& [name, r] : shard_.view().reports)
+    if (r.piece.number != 0 && r.piece.number == comparison_.digest().number) digests[name] = r.piece.digest;
+  const auto found = compare_digests(digests, shard_.replica->who().voters.size());
+  shard_.revise().view.has_diverged = found.is == digest_verdict::kind::diverged;
+  if (shard_.view().has_diverged)
+    telemetry::log(telemetry::level::error, "nodes have different data, and no majority of them has the same; restore a backup", {});
+  else if (found.is == digest_verdict::kind::disputed)
+    telemetry::log(telemetry::level::error, "nodes have different data; the unreachable nodes are needed to decide which is correct", {});
+  for (const auto& name : found.odd) {
+    const auto row = shard_.view().nodes.find(name);
+    if (row == shard_.view().nodes.end()) continue;
+    telemetry::log(telemetry::level::error, "a node's data differs from the majority, and is replaced by a copy", {{"node", name}});
+    if (name != shard_.settings.node)
+      shard_.send(name, reset_channel, encode(replica_reset{row->second.replica}));
+    else
+      shard_.replica->mark_damaged();
+  }
+  const auto next = comparison_.next_chunk(*shard_.replica->state().read(), found);
+  shard_.replica->propose(put_state_chunk(next), [](proposal_result) {});
+}
+
+}  // namespace crema::cluster

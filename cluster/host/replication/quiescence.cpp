@@ -1,0 +1,65 @@
+#include "cluster/host/replication/quiescence.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace crema::cluster {
+
+namespace {
+
+constexpr auto heartbeat_overdue_after = heartbeat_interval + std::chrono::milliseconds(75);
+// They are rarer than Raft's, so they count as this much younger. On average, an election then begins as soon after a failure.
+constexpr std::chrono::milliseconds heartbeat_credit{75};
+
+}  // namespace
+
+bool quiescence::is_idle() const {
+  const auto raft = shard_.raft();
+  return raft.leader != 0 && raft.last == shard_.replica->applied() && !transfers_.is_under_way() && !transfers_.has_resigned() &&
+         is_member(shard_.replica->who(), shard_.replica->id());
+}
+
+void quiescence::update_signs() { shard_.signs.idle_term = is_idle() ? shard_.raft().term : 0; }
+
+// When the heartbeat has come that shows this replica to be idle in the present term. Nothing: there is none, or it is overdue.
+std::optional<instant> quiescence::heartbeat_of(replica_id id) const {
+  const auto& node = shard_.peers.name_of(id);
+  const auto row = shard_.view().nodes.find(node);
+  if (row == shard_.view().nodes.end() || row->second.replica != id) return std::nullopt;
+  const auto at = shard_.ports.fitness.idle_at(node, shard_.settings.placement.shard, shard_.raft().term);
+  return at && shard_.now - *at < heartbeat_overdue_after ? at : std::nullopt;
+}
+
+bool quiescence::skip_ticks(std::uint32_t ticks) {
+  const auto raft = shard_.raft();
+  const auto& who = shard_.replica->who();
+  if (raft.as == role::leader) {
+    const auto is_heard = [this](replica_id id) { return id == shard_.replica->id() || heartbeat_of(id); };
+    if (!raft.is_replicated || !is_idle() || !who.voters_outgoing.empty() || !std::ranges::all_of(who.voters, is_heard) ||
+        !std::ranges::all_of(who.learners, is_heard))
+      return false;
+    for (const auto* const ids : {&who.voters, &who.learners})
+      for (const auto id : *ids) shard_.members.hear(id, shard_.now);
+    shard_.replica->skip_ticks(ticks, 0);
+    return true;
+  }
+  const auto heard_at = raft.leader != 0 ? heartbeat_of(raft.leader) : std::nullopt;
+  if (!heard_at) {
+    if (ticks > 1) shard_.replica->skip_ticks(ticks - 1, ~std::uint32_t{0});
+    return false;
+  }
+  shard_.members.hear(raft.leader, shard_.now);
+  const auto silence = std::max(shard_.now - *heard_at - heartbeat_credit, instant::duration(0));
+  shard_.replica->skip_ticks(ticks, static_cast<std::uint32_t>(silence / tick_interval));
+  return true;
+}
+
+bool quiescence::may_sleep() const {
+  if (shard_.replica->applied() == 0) return shard_.replica.has_fresh_metadata(shard_.now);
+  if (!is_quiescent_ || !is_idle()) return false;
+  const auto raft = shard_.raft();
+  return raft.as != role::leader ||
+         (raft.is_replicated && shard_.status().lead.is_here && shard_.readers.lease_until_ms <= to_ms(shard_.now));
+}
+
+}  // namespace crema::cluster

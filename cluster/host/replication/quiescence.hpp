@@ -1,0 +1,39 @@
+// An idle shard sends no heartbeats of its own, and takes a step only with those of its node (docs/adr/0151).
+//
+// A node's heartbeat names the term of each replica that is idle there (fitness_report). To a follower, that of its leader counts as a
+// Raft heartbeat. A leader sends none while those of all members come. If one is missing, Raft's own timers go on from there.
+//
+// A node's heartbeat commits nothing and grants no lease. So it can only delay an election.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "cluster/host/leadership/transfer_coordinator.hpp"
+
+namespace crema::cluster {
+
+class quiescence {
+ public:
+  quiescence(shard_context& shard, const transfer_coordinator& transfers) : shard_(shard), transfers_(transfers) {}
+
+  /// Lets the nodes' heartbeats stand in for these ticks, if they can. Call it before the step's inputs, which may reset Raft's timer.
+  void pass_ticks(std::uint32_t ticks) { is_quiescent_ = skip_ticks(ticks); }
+  /// False: Raft must take the last tick itself.
+  bool is_quiescent() const noexcept { return is_quiescent_; }
+  /// Tells the node what its heartbeat is to say of this replica. Call it in each step.
+  void update_signs();
+  /// Whether Raft needs no tick before the node's next heartbeat.
+  bool may_sleep() const;
+
+ private:
+  bool is_idle() const;
+  std::optional<instant> heartbeat_of(replica_id id) const;
+  bool skip_ticks(std::uint32_t ticks);
+
+  shard_context& shard_;
+  const transfer_coordinator& transfers_;
+  bool is_quiescent_ = false;
+};
+
+}  // namespace crema::cluster

@@ -1,0 +1,75 @@
+// The inputs of a shard's state machine. Any thread may post them.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "cluster/facade/cluster_facade.hpp"
+#include "cluster/host/linearizable_reads.hpp"
+#include "cluster/host/members/membership.hpp"
+
+namespace crema::cluster {
+
+namespace input {
+struct message {
+  std::string node;
+  std::uint32_t channel = 0;
+  std::string bytes;
+};
+struct peer_disconnected {
+  std::string node;
+};
+struct send_failed {
+  replica_id to = 0;
+};
+struct snapshot_arrived {
+  std::filesystem::path file;
+};
+struct snapshot_sent {
+  replica_id to = 0;
+  std::string offer;  ///< the message that follows it; empty: it did not arrive
+};
+struct repair_sent {
+  repair_offer offer;
+  bool has_arrived = false;
+};
+struct proposal {
+  std::string changes;
+  std::uint64_t term = 0;
+  std::function<void(proposal_result)> done;
+};
+/// Does this node still lead in the term? Nothing: no majority has answered.
+struct leadership_check {
+  std::uint64_t term = 0;
+  std::function<void(std::optional<bool>)> done;
+};
+struct quorum_reply {
+  read_handler go;
+  std::optional<rejection> why;
+};
+struct change {
+  std::string node;
+  node_change what = node_change::lead;
+  membership::answer done;
+};
+struct step_down {};
+struct actors_ended {
+  std::uint64_t leadership_version = 0;
+};
+struct actors_failed {
+  std::uint64_t leadership_version = 0;
+  std::string why;
+};
+/// The node stops. `done`: its actors have ended, and another node leads if any can.
+struct leave {
+  std::function<void()> done;
+};
+using any = std::variant<message, peer_disconnected, send_failed, snapshot_arrived, snapshot_sent, repair_sent, proposal, leadership_check,
+                         quorum_reply, change, step_down, actors_ended, actors_failed, leave>;
+}  // namespace input
+
+}  // namespace crema::cluster
