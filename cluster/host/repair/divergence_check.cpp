@@ -16,6 +16,7 @@ void divergence_check::on_applied(std::string_view changes) {
 
 void divergence_check::compare(bool leads) {
   if (!leads) shard_.revise().view.has_diverged = false;
+  if (shard_.replica->is_alone()) return;  // it has nothing to compare with, and each turn would cost a commit
   if (!leads || !comparison_.take_turn(shard_.now, shard_.settings.shards_led)) return;
   std::map<std::string, std::uint64_t> digests;
   for (const auto& [name, r] : shard_.view().reports)
