@@ -46,7 +46,7 @@ void fitness_monitor::receive(const std::string& node, std::string_view report) 
   const auto refused = std::exchange(received.refused_senders, {});
   process::sender_quarantine::of_process().set_terms_of(node, {refused.begin(), refused.end()}, process::sender_quarantine::wall_ms());
   const lock_guard lock(mutex_);
-  idle_terms_[node] = {env_->now(), std::exchange(received.idle_terms, {})};
+  idle_[node] = {env_->now(), std::exchange(received.idle, {})};
   detector_.receive(node, std::move(received), wall_ms, env_->now());
 }
 
@@ -55,12 +55,12 @@ std::shared_ptr<const fitness_view> fitness_monitor::view() const {
   return view_;
 }
 
-std::optional<instant> fitness_monitor::idle_at(const std::string& node, shard_id shard, std::uint64_t term) const {
+std::optional<instant> fitness_monitor::idle_at(const std::string& node, shard_id shard, std::uint64_t term, std::uint64_t applied) const {
   const lock_guard lock(mutex_);
-  const auto found = idle_terms_.find(node);
-  if (found == idle_terms_.end()) return std::nullopt;
-  const auto& [at, terms] = found->second;
-  return shard < terms.size() && terms[shard] == term ? std::optional(at) : std::nullopt;
+  const auto found = idle_.find(node);
+  if (found == idle_.end()) return std::nullopt;
+  const auto& [at, idle] = found->second;
+  return shard < idle.size() && idle[shard].term == term && idle[shard].index <= applied ? std::optional(at) : std::nullopt;
 }
 
 bool fitness_monitor::claim_balancing(instant now) {
@@ -87,7 +87,10 @@ instant fitness_monitor::step() {
     for (auto& c : process::quarantine::recent_crashes()) own.crashes.push_back({std::move(c)});
   for (const auto& t : process::sender_quarantine::of_process().own_terms(process::sender_quarantine::wall_ms()))
     own.refused_senders.push_back({t});
-  for (const auto& r : replicas_) own.idle_terms.push_back(r.busy_since.load() < now - idle_step_max ? 0 : r.idle_term.load());
+  for (const auto& r : replicas_) {
+    const auto term = r.busy_since.load() < now - idle_step_max ? 0 : r.idle_term.load();
+    own.idle.push_back({term, term == 0 ? 0 : r.idle_index.load()});
+  }
   const auto report = encode(own);
   for (const auto& node : seen.reachable) ports_.send(node, report);
   show(*before, *after);

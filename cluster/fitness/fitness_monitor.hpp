@@ -26,8 +26,8 @@ class fitness_monitor {
     std::atomic<instant> busy_since{idle};  ///< the start of its present step
     std::atomic<bool> is_full{false}, is_damaged{false}, leads{false};
     std::atomic<bool> is_unrepairable{false}, awaits_snapshot{false};  ///< only under a damaged leader
-    /// The term in which it knows its leader, and has applied its whole log; 0: it is not idle. See quiescence.hpp.
-    std::atomic<std::uint64_t> idle_term{0};
+    /// As in idle_position. Write the index first, and read it last: an index that is too high only keeps a follower awake.
+    std::atomic<std::uint64_t> idle_term{0}, idle_index{0};
 
     bool is_stalled(instant now) const noexcept { return busy_since.load() < now - report_age_max; }
   };
@@ -54,8 +54,9 @@ class fitness_monitor {
   void receive(const std::string& node, std::string_view report);
 
   std::shared_ptr<const fitness_view> view() const;
-  /// When the node's latest report has come, if that says that its replica of the shard is idle in this term.
-  std::optional<instant> idle_at(const std::string& node, shard_id shard, std::uint64_t term) const;
+  /// When the node's latest report has come, if that says that its replica of the shard is idle in this term, and has no entry after
+  /// `applied`.
+  std::optional<instant> idle_at(const std::string& node, shard_id shard, std::uint64_t term, std::uint64_t applied) const;
   bool is_clock_confirmed() const { return settings_.is_standalone() || view()->confirms_time(machine_.wall().ms); }
   /// Lets one shard at a time move for the sake of balance, so that the next one sees the result.
   bool claim_balancing(instant now);
@@ -73,8 +74,8 @@ class fitness_monitor {
   std::map<defect, telemetry::gauge> unfit_;
   const telemetry::gauge clock_offset_, duplicates_;
 
-  mutable mutex mutex_;                                                                                  // no callbacks under it
-  std::map<std::string, std::pair<instant, std::vector<std::uint64_t>>> idle_terms_ GUARDED_BY(mutex_);  // by node
+  mutable mutex mutex_;                                                                            // no callbacks under it
+  std::map<std::string, std::pair<instant, std::vector<idle_position>>> idle_ GUARDED_BY(mutex_);  // by node
   defect_detector detector_ GUARDED_BY(mutex_);
   std::shared_ptr<const fitness_view> view_ GUARDED_BY(mutex_);
   instant::duration sync_time_ GUARDED_BY(mutex_){0};  // since the last step

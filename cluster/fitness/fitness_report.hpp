@@ -47,6 +47,13 @@ void layout(auto& io, is<crash> auto& c) { io(c.build, c.names, c.identity, c.re
 struct sender_term : process::sender_quarantine::term {};
 void layout(auto& io, is<sender_term> auto& t) { io(t.sender, t.left_ms); }
 
+/// Where the log of an idle replica ends. The replica knows its leader, and has applied its whole log.
+struct idle_position {
+  std::uint64_t term = 0;  ///< 0: the replica is not idle
+  std::uint64_t index = 0;
+};
+void layout(auto& io, is<idle_position> auto& p) { io(p.term, p.index); }
+
 struct fitness_report {
   std::int64_t wall_ms = 0;
   std::vector<clock_reading> clocks = {};
@@ -54,13 +61,13 @@ struct fitness_report {
   std::vector<finding> findings = {};
   shard_bits leads = 0;
   bool is_ready = false;
-  std::vector<std::string> warnings = {};      ///< sentences for the status, about problems that leave the node fit
-  std::vector<crash> crashes = {};             ///< of its earlier runs; only in the first minute of this one
-  std::vector<std::uint64_t> idle_terms = {};  ///< by shard, as in fitness_monitor::replica_signs
+  std::vector<std::string> warnings = {};  ///< sentences for the status, about problems that leave the node fit
+  std::vector<crash> crashes = {};         ///< of its earlier runs; only in the first minute of this one
+  std::vector<idle_position> idle = {};    ///< by shard
   std::vector<sender_term> refused_senders = {};
 };
 void layout(auto& io, is<fitness_report> auto& r) {
-  io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings, r.crashes, r.idle_terms, r.refused_senders);
+  io(r.wall_ms, r.clocks, r.sync_us, r.findings, r.leads, r.is_ready, r.warnings, r.crashes, r.idle, r.refused_senders);
 }
 
 }  // namespace crema::cluster

@@ -50,8 +50,8 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(welcome{"n", 7, 9}, "016e 0700000000000000 09");
   check_bytes(welcome{"n", 7, 9, encode(announced_settings{3, {{"a", "b", "c", "d", openness::opened}}})},
               "016e 0700000000000000 09 03 01 0161 0162 0163 0164 02");
-  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}, {0, 9}, {{{3, 4}}}},
-              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163 02 00 09 01 03 04");
+  check_bytes(fitness_report{1, {{"n", -1}}, 2, {{defect::damaged, 4, "r"}}, 5, true, {"w"}, {{{6, 7, 8, "c"}}}, {{}, {9, 10}}, {{{3, 4}}}},
+              "01 01 016e ffffffffffffffffff01 02 01 03 04 0172 05 01 01 0177 01 06 07 08 0163 02 00 00 09 0a 01 03 04");
   check_bytes(announcement{"n", row, 300, true}, "016e 0700000000000000 0161 0173 01 ac02 01 00 00");
   check_bytes(bootstrap_message{"n", row, {{"m", "n"}, true}, 9}, "016e 0700000000000000 0161 0173 01 01 02 016d 016e 09");
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");

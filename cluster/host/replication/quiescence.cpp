@@ -16,17 +16,32 @@ constexpr std::chrono::milliseconds heartbeat_credit{75};
 bool quiescence::is_idle() const {
   const auto raft = shard_.raft();
   return raft.leader != 0 && raft.last == shard_.replica->applied() && !transfers_.is_under_way() && !transfers_.has_resigned() &&
-         is_member(shard_.replica->who(), shard_.replica->id());
+         (raft.as == role::leader ? has_placed_members_ : is_member(shard_.replica->who(), shard_.replica->id()));
 }
 
-void quiescence::update_signs() { shard_.signs.idle_term = is_idle() ? shard_.raft().term : 0; }
+// Without a node that the placement admits, the leader has no change to make.
+void quiescence::check_members() {
+  const auto& view = shard_.view();
+  const auto placed = view.placed();
+  const bool are_placed =
+      view.who.voters.size() == placed.size() && std::ranges::all_of(placed, [&](const auto& n) { return view.is_voter(n); });
+  has_placed_members_ = (are_placed || placed.empty()) && view.who.learners.empty() && view.who.voters_outgoing.empty();
+  checked_revision_ = shard_.status().revision;
+}
+
+void quiescence::update_signs() {
+  if (checked_revision_ != shard_.status().revision) check_members();
+  const bool idle = is_idle();
+  if (idle) shard_.signs.idle_index = shard_.replica->applied();
+  shard_.signs.idle_term = idle ? shard_.raft().term : 0;
+}
 
 // When the heartbeat has come that shows this replica to be idle in the present term. Nothing: there is none, or it is overdue.
 std::optional<instant> quiescence::heartbeat_of(replica_id id) const {
   const auto& node = shard_.peers.name_of(id);
   const auto row = shard_.view().nodes.find(node);
   if (row == shard_.view().nodes.end() || row->second.replica != id) return std::nullopt;
-  const auto at = shard_.ports.fitness.idle_at(node, shard_.settings.placement.shard, shard_.raft().term);
+  const auto at = shard_.ports.fitness.idle_at(node, shard_.settings.placement.shard, shard_.raft().term, shard_.replica->applied());
   return at && shard_.now - *at < heartbeat_overdue_after ? at : std::nullopt;
 }
 
@@ -35,11 +50,8 @@ bool quiescence::skip_ticks(std::uint32_t ticks) {
   const auto& who = shard_.replica->who();
   if (raft.as == role::leader) {
     const auto is_heard = [this](replica_id id) { return id == shard_.replica->id() || heartbeat_of(id); };
-    if (!raft.is_replicated || !is_idle() || !who.voters_outgoing.empty() || !std::ranges::all_of(who.voters, is_heard) ||
-        !std::ranges::all_of(who.learners, is_heard))
-      return false;
-    for (const auto* const ids : {&who.voters, &who.learners})
-      for (const auto id : *ids) shard_.members.hear(id, shard_.now);
+    if (!raft.is_replicated || !is_idle() || !std::ranges::all_of(who.voters, is_heard)) return false;
+    for (const auto id : who.voters) shard_.members.hear(id, shard_.now);
     shard_.replica->skip_ticks(ticks, 0);
     return true;
   }

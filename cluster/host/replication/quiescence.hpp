@@ -1,7 +1,11 @@
 // An idle shard sends no heartbeats of its own, and takes a step only with those of its node (docs/adr/0151).
 //
-// A node's heartbeat names the term of each replica that is idle there (fitness_report). To a follower, that of its leader counts as a
-// Raft heartbeat. A leader sends none while those of all members come. If one is missing, Raft's own timers go on from there.
+// A node's heartbeat names the term and the last index of each replica that is idle there (fitness_report). To a follower, that of its
+// leader counts as a Raft heartbeat. A leader sends none while those of all members come. If one is missing, Raft's own timers go on.
+//
+// Raft's heartbeats go only to members, but those of a node go to all nodes. So one counts only for a replica that has applied everything
+// that the sender has, and thereby every change of the members. Any other replica hears from its leader through Raft or not at all, just as
+// in a busy shard. A leader is idle only while the members are those of the placement.
 //
 // A node's heartbeat commits nothing and grants no lease. So it can only delay an election.
 #pragma once
@@ -28,12 +32,15 @@ class quiescence {
 
  private:
   bool is_idle() const;
+  void check_members();
   std::optional<instant> heartbeat_of(replica_id id) const;
   bool skip_ticks(std::uint32_t ticks);
 
   shard_context& shard_;
   const transfer_coordinator& transfers_;
   bool is_quiescent_ = false;
+  bool has_placed_members_ = false;     // as of …
+  std::uint64_t checked_revision_ = 0;  // … this revision of the status
 };
 
 }  // namespace crema::cluster
