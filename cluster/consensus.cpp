@@ -100,6 +100,7 @@ std::optional<std::uint64_t> consensus::propose(std::string_view payload) {
 }
 
 bool consensus::change_members(const std::vector<replica_id>& voters, const std::vector<replica_id>& learners) {
+  assert_that(std::ranges::none_of(learners, [&](replica_id id) { return has(voters, id); }), "no replica is both a voter and a learner");
   return crema_raft_change_members(changing(), view(voters), view(learners)) != 0;
 }
 

@@ -300,9 +300,13 @@ std::uint16_t replica::leave_log() noexcept {
 // Immediate messages travel while this node syncs. They may announce commits, so those are applied first. Otherwise a follower read could
 // see a change that a later lease read on the leader does not.
 void replica::begin(work w) {
+  assert_that(!w.cast || w.cast->term > last_ballot_.term ||
+                  (w.cast->term == last_ballot_.term && (last_ballot_.vote == 0 || w.cast->vote == last_ballot_.vote)),
+              "a replica votes once in a term, and never in an earlier term");
   if (w.cast) last_ballot_ = *w.cast;
   if (w.install) install(*w.install);
   const auto next_index = w.append.empty() ? last_ + 1 : w.append.front().index;
+  assert_that(next_index > applied_ && next_index <= last_ + 1, "new entries replace no applied one, and leave no gap in the log");
   if (w.cast) appended_ = log_.append({place_.stream, 0, next_index, encode(*w.cast), storage::entry_kind::note});
   for (auto& e : w.append) {
     appended_ = log_.append_owned({{place_.stream, e.term, e.index, {}, kind_of(e)}, std::move(e.payload)});
@@ -386,6 +390,7 @@ void replica::close_state() {
 }
 
 void replica::install(const snapshot_offer& offer) {
+  assert_that(offer.of.index >= applied_, "a snapshot never takes the state back");
   process::loop_pool::before_blocking();
   const auto installed = storage::state_position::in(log_.add_stream(offer.of.index, {encode(last_ballot_), {}}), offer.of.index);
   const auto cluster = adopt_copy(received_, installed);

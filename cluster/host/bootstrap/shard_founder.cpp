@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 
 namespace crema::cluster {
@@ -22,6 +23,7 @@ void shard_founder::search(bool logs_wait) {
   if (const auto state = bootstrap_->is_bootstrap_node(shard_.now, shard_.settings.placement, shard_.own_row())
                              ? shard_.settings.first_state()
                              : std::nullopt) {
+    assert_that(shard_.replica->applied() == 0, "only an empty replica bootstraps a shard");
     shard_.replica.found(shard_.peers.joins_only_itself() ? 1 : founders, *state);
     telemetry::log(telemetry::level::info, "no node has a cluster yet, and this one begins it", {{"node", shard_.settings.node}});
     return bootstrap_.reset();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 
@@ -43,6 +44,7 @@ void total_loss_detector::check(std::uint64_t cluster_heard_of) {
   if (!begins_empty_ && empty_nodes_.begin()->first != shard_.settings.node) return;
   telemetry::log(telemetry::level::warn, "no node has the data of a shard; it is rebuilt from the others",
                  {{"shard", shard_.settings.shard_name}});
+  assert_that(shard_.replica->applied() == 0, "only an empty replica takes the place of lost ones");
   shard_.replica.succeed_lost_replicas(cluster);
 }
 

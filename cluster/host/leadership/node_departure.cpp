@@ -4,9 +4,12 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
+
 namespace crema::cluster {
 
 void node_departure::begin(std::function<void()> done) {
+  assert_that(!has_begun(), "a node stops once");
   on_left_ = std::move(done);
   stopping_since_ = shard_.now;
 }
@@ -24,6 +27,7 @@ bool node_departure::has_left_cluster() const {
 
 // The node may have been elected meanwhile, or its first successor has failed.
 bool node_departure::advance(bool knows_cluster) {
+  assert_that(!shard_.status().lead.is_here, "a node that stops starts no actors");
   if (transfers_.is_under_way()) return false;
   constexpr std::chrono::seconds removed_within{10};  // after that, the shard has lost a voter, as if the node had failed
   const bool may_wait = is_leaving_cluster() && shard_.now - stopping_since_ < removed_within;

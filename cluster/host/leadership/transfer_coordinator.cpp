@@ -4,9 +4,13 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
+
 namespace crema::cluster {
 
 void transfer_coordinator::begin(std::vector<replica_id> candidates, membership::answer done) {
+  assert_that(shard_.raft().as == role::leader, "only a leader transfers leadership");
+  assert_that(!has_successor(), "a transfer that has chosen its successor is not replaced");
   if (hand_over_) hand_over_->done(rejection::conflict("Another leadership transfer has started; try again."));
   const auto transfer_timeout = (shard_.settings.replica.consensus.election_ticks + 2) * tick_interval;
   hand_over_ = {{std::move(candidates), shard_.raft().term, shard_.now, transfer_timeout}, std::move(done)};
@@ -50,6 +54,7 @@ void transfer_coordinator::advance(bool has_actors) {
                     encode(transfer_probe{raft.term, transfer.probe(), shard_.replica->applied()}));
       return;
     case leader_transfer::action::ask_raft:
+      assert_that(!shard_.status().lead.is_here, "a leader stops taking commands before it lets another node lead");
       reads_.give_up_lease(raft.term);
       return shard_.replica->agreement().transfer_to(transfer.successor());
     case leader_transfer::action::finish: break;

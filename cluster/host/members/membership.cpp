@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
@@ -124,6 +125,7 @@ bool membership::is_running(replica_id id, time now) const {
 }
 
 bool membership::consider(replica& leader, const announcement& a, time now) {
+  assert_that(leader.is_ready_to_lead(), "only a leader with a current state changes the members");
   const auto nodes = read_nodes(leader);
   if (const auto claimant = a.row.claims_shard ? claimant_among(nodes) : std::string(); !claimant.empty() && claimant != a.row.microservice)
     return true;  // the metadata tell that node of its mistake
@@ -195,6 +197,7 @@ void membership::add_or_promote(replica& leader, const announcement& a, const no
 }
 
 void membership::remove(replica& leader, const std::string& name, time now, const answer& done) const {
+  assert_that(leader.is_ready_to_lead(), "only a leader with a current state changes the members");
   const auto nodes = read_nodes(leader);
   const auto found = nodes.find(name);
   if (found == nodes.end()) return done(no_such_node(name));
@@ -211,6 +214,7 @@ void membership::remove(replica& leader, const std::string& name, time now, cons
 }
 
 void membership::let_leave(replica& leader, const announcement& a, const std::vector<std::string>& reachable) {
+  assert_that(leader.is_ready_to_lead(), "only a leader with a current state changes the members");
   const auto nodes = read_nodes(leader);
   const auto& who = leader.who();
   const auto id = a.row.replica;
@@ -245,6 +249,7 @@ void membership::remove_silent(replica& here, const std::map<std::string, node_r
 }
 
 void membership::drain(replica& leader, const std::string& name, bool drained, const answer& done) {
+  assert_that(leader.is_ready_to_lead(), "only a leader with a current state changes the members");
   if (!read_nodes(leader).contains(name)) return done(no_such_node(name));
   leader.propose(put_drained(name, drained) + revoke_choice_of(leader, name), answered_by(done));
 }

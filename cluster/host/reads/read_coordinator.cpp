@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
+
 namespace crema::cluster {
 
 // A leader with a lease answers by itself. Where it does not, the second time Raft is asked.
@@ -27,6 +29,7 @@ bool read_coordinator::advance() {
 }
 
 void read_coordinator::answer(const read_state& s) {
+  assert_that(shard_.raft().as != role::leader || s.index <= shard_.raft().committed, "a leader's read index is committed");
   lease_.answered(s.read);
   shard_.readers.reads.answer(s.read, s.index);
 }
@@ -39,8 +42,9 @@ void read_coordinator::receive(const std::string& node, std::uint64_t question) 
   };
   if (!shard_.replica->is_ready_to_lead()) return;  // it will ask again
   shard_.readers.is_lease_wanted = true;
-  if (shard_.readers.use_lease(to_ms(shard_.now))) return reply(std::nullopt);
-  ask_majority(reply);
+  if (!shard_.readers.use_lease(to_ms(shard_.now))) return ask_majority(reply);
+  assert_that(shard_.status().lead.is_here, "only a leader that runs the actors answers from its lease");
+  reply(std::nullopt);
 }
 
 void read_coordinator::ask_majority(read_handler go) {
