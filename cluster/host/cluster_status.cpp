@@ -156,6 +156,24 @@ void evaluate_connections(const cluster_view& v, std::vector<condition>& found) 
   for (auto& c : found) c.causes = {{condition_type::microservice_down}, {condition_type::node_down}};  // reports of it may be old
 }
 
+// A node that reports without a row was removed from this shard, and is to rejoin. Only its row would tell its microservice.
+void evaluate_voters(const cluster_view& v, std::vector<condition>& found) {
+  if (leader_of(v).empty()) return;
+  auto nodes = v.nodes;
+  if (v.placement.microservice.empty() && !v.placement.one_per_microservice)
+    for (const auto& [name, report] : v.reports)
+      if (report.declaration != 0) nodes.try_emplace(name);  // otherwise it is stopping
+  auto placement = v.placement;
+  placement.replicas = v.replicas;
+  const auto wanted = placement.among(nodes, v.drained);
+  if (v.who.voters.size() >= wanted.size()) return;
+  auto detail = (v.shard ? capitalized(name_of_shard(v)) : "The cluster") + " has " + count_of(v.who.voters.size(), "voter") +
+                " instead of " + std::to_string(wanted.size()) + ".";
+  for (const auto& name : wanted)
+    if (!v.is_voter(name)) detail += " " + name + " has no vote.";
+  found.push_back({condition_type::too_few_voters, {}, std::move(detail)});
+}
+
 // How the running nodes get on with each other. Each detail is a problem of the status.
 std::vector<condition> evaluate_nodes(const cluster_view& v) {
   std::vector<condition> found;
@@ -163,6 +181,7 @@ std::vector<condition> evaluate_nodes(const cluster_view& v) {
     if (std::ranges::count(found, how, &condition::detail) == 0) found.push_back({condition_type::nodes_differ, {}, how});
   };
   evaluate_connections(v, found);
+  evaluate_voters(v, found);
   for (const auto& [name, link] : v.peer_connections)
     if (link.up) std::ranges::for_each(link.differences, differ);
   std::set<std::string> versions, zone_rules;

@@ -73,6 +73,8 @@ constexpr auto all = std::to_array<condition_kind>({
     {connection_down, "ConnectionDown", "cluster", warning, system, "Running nodes cannot reach each other", "Repair the network."},
     {nodes_differ, "NodesDiffer", "cluster", warning, system, "The nodes differ in their versions or settings", "Make them the same, one node after the other."},
     {node_behind, "NodeBehind", "cluster", warning, system, "{} is behind the other nodes", "If it does not catch up, its disk, processor or network is too slow."},
+    {too_few_voters, "TooFewVoters", "cluster", warning, system, "A shard has too few voters",
+     "Stop no other node until the missing one has its vote. If it does not get one, see its log, or start it."},
     {duplicate_name, "DuplicateName", "cluster", warning, system, "A second node has the name of a running one",
      "Give it another cluster.node. See the name: crema cluster status"},
     {replica_rebuilt, "ReplicaRebuilt", "storage", warning, node, "{} has replaced a damaged replica",

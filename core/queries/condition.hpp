@@ -58,6 +58,7 @@ enum class condition_type : std::uint8_t {
   connection_down,
   nodes_differ,
   node_behind,
+  too_few_voters,
   duplicate_name,
   replica_rebuilt,
   disk_filling,

@@ -68,6 +68,30 @@ TEST_CASE("cluster status: a healthy cluster has a leader and no problems") {
   CHECK(n3.at("behind") == 0);
 }
 
+TEST_CASE("cluster status: a shard has too few voters while a node that should vote does not") {
+  auto v = three_nodes();
+  v.shard = 4;
+  v.who.voters = {1, 2};
+  v.reports["n3"].declaration = 9;
+  SECTION("it is a learner") { v.who.learners = {3}; }
+  SECTION("it was removed, and runs again") { v.nodes.erase("n3"); }
+  CHECK(problems(v) == strings{"Shard 4 has 2 voters instead of 3. n3 has no vote."});
+  CHECK(conditions(v) == strings{"A shard has too few voters"});
+}
+
+TEST_CASE("cluster status: a node that need not vote is not missed") {
+  auto v = three_nodes();
+  v.who.voters = {1, 2};
+  v.reports["n3"].declaration = 9;
+  SECTION("there are enough replicas") { v.replicas = 2; }
+  SECTION("it runs another microservice") { v.placement.microservice = v.nodes["n1"].microservice = v.nodes["n2"].microservice = "drink"; }
+  SECTION("it has left, and stops") {
+    v.nodes.erase("n3");
+    v.reports["n3"].declaration = 0;
+  }
+  CHECK(problems(v).empty());
+}
+
 TEST_CASE("cluster status: settings that differ are named while the node is connected") {
   auto v = three_nodes();
   const std::string difference = "node.timeZone is 'UTC' on n1, but 'Asia/Seoul' on n3.";

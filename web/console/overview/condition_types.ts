@@ -45,6 +45,7 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   ConnectionDown: ["system", "실행 중인 노드가 서로 연결되지 않습니다"],
   NodesDiffer: ["system", "노드의 버전이나 설정이 서로 다릅니다"],
   NodeBehind: ["node", "{} 노드가 다른 노드보다 뒤처져 있습니다"],
+  TooFewVoters: ["system", "투표권이 있는 복제본이 부족한 샤드가 있습니다"],
   DuplicateName: ["system", "실행 중인 노드와 이름이 같은 노드가 있습니다"],
   ReplicaRebuilt: ["node", "{} 노드가 손상된 복제본을 교체했습니다"],
   DiskFilling: ["node", "{} 노드의 저장 공간이 부족해지고 있습니다"],
