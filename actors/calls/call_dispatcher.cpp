@@ -503,10 +503,10 @@ class call_dispatcher : public base_actor {
   // A call that has failed before may fail for its own reasons, so it never counts against the service.
   void report_health(const call_attempt& c, const exchange_report& report, const call_verdict& v) {
     const bool failed = !report.response || report.response->status >= 500 || (v.is == verdict_kind::retry && !c.lookup);
-    auto health = failed ? call_result::failure : call_result::success;
-    if (v.is == verdict_kind::unauthorized || (failed && (c.state->tries > 0 || c.lookup))) health = call_result::neutral;
+    auto health = failed ? call_health::failure : call_health::success;
+    if (v.is == verdict_kind::unauthorized || (failed && (c.state->tries > 0 || c.lookup))) health = call_health::neutral;
     if (failed) ++(report.http && report.http->error == "timeout" ? status_.bulkhead.timed_out : status_.bulkhead.failed);
-    if (health == call_result::failure) last_error_ = v.reason;
+    if (health == call_health::failure) last_error_ = v.reason;
     const auto now_us = shared_.time.steady_us();
     const bool may_be_slow = declared(c).takes_up_to.count() > 0;
     breaker_.report(now_us / 1000, health, may_be_slow ? 0 : now_us / 1000 - c.began_us / 1000);

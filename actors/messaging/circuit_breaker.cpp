@@ -32,12 +32,12 @@ bool circuit_breaker::admit(std::int64_t now_ms) {
   return true;
 }
 
-void circuit_breaker::report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<call_details> of) {
+void circuit_breaker::report(std::int64_t now_ms, call_health result, std::int64_t duration_ms, std::optional<call_details> of) {
   if (state_ == circuit_state::open) return;  // a call from before it opened
   if (state_ == circuit_state::half_open && (of ? of->admitted_ms : now_ms - duration_ms) < half_opened_ms_) return;  // likewise: no probe
-  const bool failed = result == call_result::failure;
+  const bool failed = result == call_health::failure;
   const bool slow = duration_ms >= settings_.slow_call.count();
-  if (result == call_result::neutral || ((failed || slow) && of && was_charged(*of, now_ms))) {
+  if (result == call_health::neutral || ((failed || slow) && of && was_charged(*of, now_ms))) {
     if (state_ == circuit_state::half_open && probes_out_ > 0) --probes_out_;
     return;
   }

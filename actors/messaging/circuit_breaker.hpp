@@ -20,7 +20,7 @@
 
 namespace crema::actors {
 
-enum class call_result : std::uint8_t {
+enum class call_health : std::uint8_t {
   success,
   failure,
   neutral,  ///< says nothing about the partner's health (it is switched off, or the caller gave up)
@@ -43,7 +43,7 @@ class circuit_breaker {
     process::sender_id sender = {};
   };
   /// Each admitted call reports once. `duration_ms`: the partner's own time.
-  void report(std::int64_t now_ms, call_result result, std::int64_t duration_ms, std::optional<call_details> of = {});
+  void report(std::int64_t now_ms, call_health result, std::int64_t duration_ms, std::optional<call_details> of = {});
 
   circuit_state state() const noexcept { return state_; }
   /// Of a circuit that is open.

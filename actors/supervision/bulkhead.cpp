@@ -80,7 +80,7 @@ class bulkhead : public supervisor {
     std::int64_t deadline_ms = 0;  // the asker's, and after that the partner's
     std::shared_ptr<const std::atomic<std::int64_t>> own_time_since_us;
     process::sender_id sender;
-    std::optional<call_result> verdict = {};  // set when the partner's time has ended
+    std::optional<call_health> verdict = {};  // set when the partner's time has ended
     bool has_slot = true;
   };
   struct slot {
@@ -131,7 +131,7 @@ class bulkhead : public supervisor {
     const auto now_us = shared_.time.steady_us();
     restarts_[p].at_ms = now_us / 1000 + backoff.count();
     last_error_ = "'" + context_.name + "/" + children()[p].name + "' has crashed.";
-    breaker_.report(now_us / 1000, call_result::failure, 0);
+    breaker_.report(now_us / 1000, call_health::failure, 0);
     start_queued(now_us);
   }
 
@@ -287,19 +287,19 @@ class bulkhead : public supervisor {
     const auto now_us = shared_.time.steady_us();
     const auto result = c.verdict ? *c.verdict : result_of(*reply, c, now_us);
     const bool has_worked =
-        result == call_result::success || (reply->refused && reply->refused->kind == rejection_kind::timed_out && own_time_ms(c, now_us));
+        result == call_health::success || (reply->refused && reply->refused->kind == rejection_kind::timed_out && own_time_ms(c, now_us));
     if (!c.verdict) {
       deadlines_.erase({c.deadline_ms, at->first});
-      judge(c, result, now_us, result == call_result::failure ? reply->refused->detail : std::string_view());
+      judge(c, result, now_us, result == call_health::failure ? reply->refused->detail : std::string_view());
     }
     calls_.erase(at);
     if (c.asker) {
-      if (result == call_result::failure) ++status_.failed;
-      (result == call_result::failure ? failed_counter_ : answered_counter_).add();
+      if (result == call_health::failure) ++status_.failed;
+      (result == call_health::failure ? failed_counter_ : answered_counter_).add();
       reply->ask = c.ask;
       send_to(c.asker, std::move(reply));
     }
-    leave_slot(c, has_worked && result != call_result::failure, now_us);
+    leave_slot(c, has_worked && result != call_health::failure, now_us);
     start_queued(now_us);
   }
 
@@ -317,15 +317,15 @@ class bulkhead : public supervisor {
   }
 
   // A partner does not handle an ask whose deadline has passed. That is no failure of its own unless it has had its whole time.
-  call_result result_of(const ask_reply& r, const call& c, std::int64_t now_us) const {
-    if (!r.refused || !is_operational_error(r.refused->kind)) return call_result::success;
+  call_health result_of(const ask_reply& r, const call& c, std::int64_t now_us) const {
+    if (!r.refused || !is_operational_error(r.refused->kind)) return call_health::success;
     const auto own_ms = own_time_ms(c, now_us);
     const bool was_too_slow = r.refused->kind == rejection_kind::timed_out && own_ms >= partner_time_.count();
-    return own_ms && (r.refused->kind == rejection_kind::failed || was_too_slow) ? call_result::failure : call_result::neutral;
+    return own_ms && (r.refused->kind == rejection_kind::failed || was_too_slow) ? call_health::failure : call_health::neutral;
   }
 
-  void judge(const call& c, call_result result, std::int64_t now_us, std::string_view error) {
-    if (result == call_result::failure) last_error_ = error;
+  void judge(const call& c, call_health result, std::int64_t now_us, std::string_view error) {
+    if (result == call_health::failure) last_error_ = error;
     breaker_.report(now_us / 1000, result, own_time_ms(c, now_us).value_or(0), {{c.aggregate, c.began_us / 1000, c.origin, c.sender}});
   }
 
@@ -335,7 +335,7 @@ class bulkhead : public supervisor {
     auto& s = at->second;
     if (is_sample) admission_.on_finished(now_us, now_us - s.since_us);
     if (is_sample || c.verdict || own_time_ms(c, now_us)) s.since_us = now_us;  // unless the mailbox has refused it
-    if (c.verdict == call_result::failure && --s.overdue == 0) --overdue_slots_;
+    if (c.verdict == call_health::failure && --s.overdue == 0) --overdue_slots_;
     if (--s.calls == 0) slots_.erase(at);
     if (continued_.empty() && new_.empty()) admission_.on_idle();
   }
@@ -368,7 +368,7 @@ class bulkhead : public supervisor {
       deadlines_.emplace(c.deadline_ms, number);
       return;
     }
-    c.verdict = own_ms ? call_result::failure : call_result::neutral;
+    c.verdict = own_ms ? call_health::failure : call_health::neutral;
     judge(c, *c.verdict, now_us, late);
     if (own_ms && c.has_slot && slots_.at(c.aggregate).overdue++ == 0) ++overdue_slots_;
   }
@@ -425,7 +425,7 @@ class bulkhead : public supervisor {
   void refuse_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
     refuse(q, no_slot_for(q));
     if (overdue_slots_ < std::max(slots_.size(), slots_max()) || !breaker_.admit(now_us / 1000)) return;
-    breaker_.report(now_us / 1000, call_result::failure, 0);
+    breaker_.report(now_us / 1000, call_health::failure, 0);
     publish();
   }
 

@@ -18,7 +18,7 @@ bulkhead_settings figures() {
   return s;
 }
 
-void report(circuit_breaker& b, std::int64_t now, int times, call_result result, std::int64_t took = 1) {
+void report(circuit_breaker& b, std::int64_t now, int times, call_health result, std::int64_t took = 1) {
   for (int i = 0; i < times; ++i) {
     REQUIRE(b.admit(now));
     b.report(now, result, took);
@@ -27,7 +27,7 @@ void report(circuit_breaker& b, std::int64_t now, int times, call_result result,
 
 circuit_breaker opened(const bulkhead_settings& s, std::int64_t now = 0) {
   circuit_breaker b(s);
-  for (std::uint32_t i = 0; i < s.window_calls_min; ++i) b.report(now, call_result::failure, 1);
+  for (std::uint32_t i = 0; i < s.window_calls_min; ++i) b.report(now, call_health::failure, 1);
   REQUIRE(b.state() == circuit_state::open);
   return b;
 }
@@ -38,17 +38,17 @@ TEST_CASE("circuit breaker: given only failures for a whole call timeout, then e
   auto s = figures();
   s.call_timeout = milliseconds(200);
   circuit_breaker b(s);
-  report(b, 0, 100, call_result::success);
+  report(b, 0, 100, call_health::success);
   const auto [at_ms, failures] = GENERATE(std::pair(199, 20), std::pair(200, 9));
-  report(b, at_ms, failures, call_result::failure);
+  report(b, at_ms, failures, call_health::failure);
   CHECK(b.state() == circuit_state::closed);
-  report(b, 200, 1, call_result::failure);
+  report(b, 200, 1, call_health::failure);
   CHECK(b.state() == circuit_state::open);
 }
 
 TEST_CASE("circuit breaker: an aggregate that keeps failing or is slow counts once, and ten different ones open it") {
   circuit_breaker b(figures());
-  const auto [result, took] = GENERATE(std::pair(call_result::failure, 1), std::pair(call_result::success, 100));
+  const auto [result, took] = GENERATE(std::pair(call_health::failure, 1), std::pair(call_health::success, 100));
   for (int i = 0; i < 100; ++i) b.report(0, result, took, {{1, 0}});
   CHECK(b.window().calls == 1);
   for (std::uint64_t aggregate = 2; aggregate <= 10; ++aggregate) b.report(0, result, took, {{aggregate, 0}});
@@ -57,28 +57,28 @@ TEST_CASE("circuit breaker: an aggregate that keeps failing or is slow counts on
 
 TEST_CASE("circuit breaker: a request that is retried counts once, although each attempt reaches a new aggregate") {
   circuit_breaker b(figures());
-  for (std::uint64_t aggregate = 1; aggregate <= 100; ++aggregate) b.report(0, call_result::failure, 1, {{aggregate, 0, 4711}});
+  for (std::uint64_t aggregate = 1; aggregate <= 100; ++aggregate) b.report(0, call_health::failure, 1, {{aggregate, 0, 4711}});
   CHECK(b.window().calls == 1);
 }
 
 TEST_CASE("circuit breaker: given a recovered partner with one sick aggregate, then that fails only one probe") {
   auto b = opened(figures());
-  const auto probe = [&](std::int64_t now, std::uint64_t aggregate, call_result result) {
+  const auto probe = [&](std::int64_t now, std::uint64_t aggregate, call_health result) {
     REQUIRE(b.admit(now));
     b.report(now, result, 0, {{aggregate, now}});
   };
-  probe(500, 1, call_result::failure);
+  probe(500, 1, call_health::failure);
   CHECK(b.state() == circuit_state::open);
-  probe(1000, 1, call_result::failure);
-  for (std::uint64_t aggregate = 2; aggregate <= 4; ++aggregate) probe(1000, aggregate, call_result::success);
+  probe(1000, 1, call_health::failure);
+  for (std::uint64_t aggregate = 2; aggregate <= 4; ++aggregate) probe(1000, aggregate, call_health::success);
   CHECK(b.state() == circuit_state::closed);
 }
 
 TEST_CASE("circuit breaker: given fewer calls than the rates need, when all of them fail, then it stays closed, the next one opens it") {
   circuit_breaker b(figures());
-  report(b, 0, 9, call_result::failure);
+  report(b, 0, 9, call_health::failure);
   CHECK(b.state() == circuit_state::closed);
-  report(b, 0, 1, call_result::failure);
+  report(b, 0, 1, call_health::failure);
   CHECK(b.state() == circuit_state::open);
   CHECK_FALSE(b.admit(0));
 }
@@ -87,25 +87,25 @@ TEST_CASE("circuit breaker: given a failure rate, when exactly the percentage fa
   auto s = figures();
   s.window_calls_min = 100;
   circuit_breaker below(s);
-  report(below, 0, 51, call_result::success);
-  report(below, 0, 49, call_result::failure);
+  report(below, 0, 51, call_health::success);
+  report(below, 0, 49, call_health::failure);
   CHECK(below.state() == circuit_state::closed);
   circuit_breaker at(s);
-  report(at, 0, 50, call_result::success);
-  report(at, 0, 49, call_result::failure);
+  report(at, 0, 50, call_health::success);
+  report(at, 0, 49, call_health::failure);
   CHECK(at.state() == circuit_state::closed);
-  report(at, 0, 1, call_result::failure);
+  report(at, 0, 1, call_health::failure);
   CHECK(at.state() == circuit_state::open);
 }
 
 TEST_CASE("circuit breaker: given failures, when the window's time has passed, then they no longer count") {
   circuit_breaker b(figures());
-  report(b, 0, 9, call_result::failure);
-  report(b, 999, 1, call_result::success);
+  report(b, 0, 9, call_health::failure);
+  report(b, 999, 1, call_health::success);
   CHECK(b.state() == circuit_state::open);  // 9 of 10: all in the window
   circuit_breaker later(figures());
-  report(later, 0, 9, call_result::failure);
-  report(later, 1000, 10, call_result::success);
+  report(later, 0, 9, call_health::failure);
+  report(later, 1000, 10, call_health::success);
   CHECK(later.state() == circuit_state::closed);
   CHECK(later.window().calls == 10);
   CHECK(later.window().failed == 0);
@@ -115,19 +115,19 @@ TEST_CASE("circuit breaker: given more calls within the window than it can hold,
   auto s = figures();
   s.failure_rate_percent = 100;
   circuit_breaker b(s);
-  report(b, 0, 1, call_result::failure);
-  report(b, 0, 10000, call_result::success);
+  report(b, 0, 1, call_health::failure);
+  report(b, 0, 10000, call_health::success);
   CHECK(b.window().calls == 10000);
   CHECK(b.window().failed == 0);
 }
 
 TEST_CASE("circuit breaker: given slow calls, when their rate is reached, then it opens, and a call is slow from its limit on") {
   circuit_breaker b(figures());
-  report(b, 0, 10, call_result::success, 99);
+  report(b, 0, 10, call_health::success, 99);
   CHECK(b.window().slow == 0);
-  report(b, 0, 39, call_result::success, 100);
+  report(b, 0, 39, call_health::success, 100);
   CHECK(b.state() == circuit_state::closed);  // 39 of 49
-  report(b, 0, 1, call_result::success, 100);
+  report(b, 0, 1, call_health::success, 100);
   CHECK(b.state() == circuit_state::open);  // 40 of 50
 }
 
@@ -136,11 +136,11 @@ TEST_CASE("circuit breaker: given a limit of errors in a row, when a success is 
   s.window_calls_min = 1000;
   s.consecutive_errors = 3;
   circuit_breaker b(s);
-  report(b, 0, 2, call_result::failure);
-  report(b, 0, 1, call_result::success);
-  report(b, 0, 2, call_result::failure);
+  report(b, 0, 2, call_health::failure);
+  report(b, 0, 1, call_health::success);
+  report(b, 0, 2, call_health::failure);
   CHECK(b.state() == circuit_state::closed);
-  report(b, 0, 1, call_result::failure);
+  report(b, 0, 1, call_health::failure);
   CHECK(b.state() == circuit_state::open);
 }
 
@@ -148,7 +148,7 @@ TEST_CASE("circuit breaker: given no limit of errors in a row, when few calls fa
   auto s = figures();
   s.window_calls_min = 1000;
   circuit_breaker b(s);
-  report(b, 0, 500, call_result::failure);
+  report(b, 0, 500, call_health::failure);
   CHECK(b.state() == circuit_state::closed);
 }
 
@@ -166,10 +166,10 @@ TEST_CASE("circuit breaker: a half-open circuit rejects calls beyond its probe l
   auto b = opened(figures());
   for (int i = 0; i < 3; ++i) CHECK(b.admit(500));
   CHECK_FALSE(b.admit(500));
-  b.report(510, call_result::success, 1);
-  b.report(510, call_result::success, 1);
+  b.report(510, call_health::success, 1);
+  b.report(510, call_health::success, 1);
   CHECK(b.state() == circuit_state::half_open);
-  b.report(510, call_result::success, 1);
+  b.report(510, call_health::success, 1);
   CHECK(b.state() == circuit_state::closed);
   CHECK(b.window().calls == 0);
   CHECK(b.admit(510));
@@ -179,7 +179,7 @@ TEST_CASE("circuit breaker: given a half-open one, when a probe fails or is slow
   for (const bool slow : {false, true}) {
     auto b = opened(figures());
     REQUIRE(b.admit(500));
-    b.report(700, slow ? call_result::success : call_result::failure, slow ? 200 : 1);
+    b.report(700, slow ? call_health::success : call_health::failure, slow ? 200 : 1);
     CHECK(b.state() == circuit_state::open);
     CHECK_FALSE(b.admit(1199));
     CHECK(b.admit(1200));
@@ -188,12 +188,12 @@ TEST_CASE("circuit breaker: given a half-open one, when a probe fails or is slow
 
 TEST_CASE("circuit breaker: given neutral results, then a closed circuit ignores them and a half-open circuit frees the probe") {
   circuit_breaker closed(figures());
-  report(closed, 0, 100, call_result::neutral);
+  report(closed, 0, 100, call_health::neutral);
   CHECK(closed.window().calls == 0);
   auto b = opened(figures());
   for (int i = 0; i < 3; ++i) REQUIRE(b.admit(500));
   CHECK_FALSE(b.admit(500));
-  b.report(500, call_result::neutral, 0);
+  b.report(500, call_health::neutral, 0);
   CHECK(b.state() == circuit_state::half_open);
   CHECK(b.admit(500));
   CHECK_FALSE(b.admit(500));
@@ -201,7 +201,7 @@ TEST_CASE("circuit breaker: given neutral results, then a closed circuit ignores
 
 TEST_CASE("circuit breaker: given an open one, when calls from before report, then they change nothing") {
   auto b = opened(figures());
-  for (int i = 0; i < 20; ++i) b.report(10, call_result::success, 1);
+  for (int i = 0; i < 20; ++i) b.report(10, call_health::success, 1);
   CHECK(b.state() == circuit_state::open);
   CHECK(b.window().calls == 0);
 }
@@ -209,11 +209,11 @@ TEST_CASE("circuit breaker: given an open one, when calls from before report, th
 TEST_CASE("circuit breaker: given a half-open one, when calls from before it opened report late, then they are no probes") {
   auto b = opened(figures());
   REQUIRE(b.admit(500));
-  for (int i = 0; i < 5; ++i) b.report(510, call_result::success, 510);
+  for (int i = 0; i < 5; ++i) b.report(510, call_health::success, 510);
   CHECK(b.state() == circuit_state::half_open);
-  b.report(510, call_result::failure, 510);
+  b.report(510, call_health::failure, 510);
   CHECK(b.state() == circuit_state::half_open);
-  b.report(510, call_result::neutral, 510);
+  b.report(510, call_health::neutral, 510);
   CHECK(b.admit(510));
   CHECK(b.admit(510));
   CHECK_FALSE(b.admit(510));
@@ -224,7 +224,7 @@ TEST_CASE("circuit breaker: a sender counts once, unless a second one fails too,
   const auto eve = sender_id::user("eve"), kim = sender_id::user("kim"), till = sender_id::staff("till");
   circuit_breaker b(figures());
   std::uint64_t aggregates = 0;
-  const auto is_open_after = [&](int calls, sender_id sender, call_result result) {
+  const auto is_open_after = [&](int calls, sender_id sender, call_health result) {
     for (int i = 0; i < calls; ++i) {
       b.note_sender(sender, 0);
       if (b.admit(0)) b.report(0, result, 1, {{++aggregates, 0, 0, sender}});
@@ -232,20 +232,20 @@ TEST_CASE("circuit breaker: a sender counts once, unless a second one fails too,
     return b.state() == circuit_state::open;
   };
   SECTION("a customer") {
-    CHECK_FALSE(is_open_after(100, eve, call_result::failure));
-    CHECK(is_open_after(10, kim, call_result::failure));
+    CHECK_FALSE(is_open_after(100, eve, call_health::failure));
+    CHECK(is_open_after(10, kim, call_health::failure));
   }
   SECTION("the guests at one address") {
-    for (int key = 0; key < 100; ++key) CHECK_FALSE(is_open_after(1, sender_id::guest(7, std::to_string(key)), call_result::failure));
+    for (int key = 0; key < 100; ++key) CHECK_FALSE(is_open_after(1, sender_id::guest(7, std::to_string(key)), call_health::failure));
   }
   SECTION("a load test without sign-in") {
-    CHECK(is_open_after(10, {}, call_result::failure));
-    CHECK(is_open_after(1, kim, call_result::success));
+    CHECK(is_open_after(10, {}, call_health::failure));
+    CHECK(is_open_after(1, kim, call_health::success));
   }
   SECTION("a staff member") {
-    CHECK(is_open_after(10, till, call_result::failure));
-    CHECK_FALSE(is_open_after(1, kim, call_result::success));
-    CHECK_FALSE(is_open_after(100, till, call_result::failure));
+    CHECK(is_open_after(10, till, call_health::failure));
+    CHECK_FALSE(is_open_after(1, kim, call_health::success));
+    CHECK_FALSE(is_open_after(100, till, call_health::failure));
   }
 }
 
