@@ -45,6 +45,7 @@ namespace crema::actors {
 struct actor_threads;
 struct delivery;
 class journal;
+class request_layer;
 struct services;
 class view_copier;
 
@@ -68,6 +69,7 @@ struct shard_environment {
   // Only with several shards
   std::string name{};                                       ///< of this node, for traces
   std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
+  request_layer* requests = nullptr;                        ///< of this node
   std::shared_ptr<node_slots> busy_slots{};                 ///< set: the shards of this node share the slots of each bulkhead
   const storage::shard_map* shard_map = nullptr;
   /// Whether the shard's microservice is known to be down, so that no ask waits for it. Any thread.

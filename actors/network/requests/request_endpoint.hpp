@@ -1,0 +1,159 @@
+// A user's access to the request layer. It owns the user's handlers and open requests, which end with it.
+//
+// Handlers and callbacks run on any thread: the caller's, the transport's or the host's. They must not block or throw. They may run before
+// the call that causes them has returned, so a caller must not hold a lock that they take.
+//
+// Thread-safe, except that one thread registers the handlers and closes the endpoint. The layer must outlive it.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "actors/network/requests/request_handle.hpp"
+#include "actors/network/requests/request_layer.hpp"
+#include "actors/network/requests/responder.hpp"
+
+namespace crema::actors {
+
+class request_endpoint {
+ public:
+  /// `shard`: the shard for which it handles requests, and which the receivers of its own requests see as their sender.
+  request_endpoint(request_layer& layer, shard_id shard, stamp_guard guard = {})
+      : layer_(layer), state_(std::make_shared<endpoint_state>(shard, std::move(guard))) {}
+  request_endpoint(const request_endpoint&) = delete;
+  request_endpoint& operator=(const request_endpoint&) = delete;
+  /// As close(), but open calls end without their callbacks.
+  ~request_endpoint() { end(false); }
+
+  /// Sends a message once, and wants no response. It is dropped if the shard has no leader or no handler. Messages of one thread to one
+  /// shard arrive in order, unless some are lost.
+  template <class Message>
+  void send(const destination& to, const Message& message) const {
+    static_assert(repetition_of<Message>() == repetition::idempotent);
+    const auto encode = [](const void* m) { return static_cast<const Message*>(m)->encode(); };
+    if (const auto inside = state_->gate.enter()) layer_.route(to.shard).send(*state_, to, Message::kind, &message, encode);
+  }
+
+  /// Repeats a request until it has a response, however long the shard is away. Then it calls `on_response(Message::response)`, once.
+  /// `purpose` appears in waits().
+  template <class Message, class OnResponse>
+  request_handle request(destination to, Message message, std::string purpose, OnResponse on_response) const {
+    return repeat(std::move(to), std::move(message), std::move(purpose), std::move(on_response), false);
+  }
+  /// As request(), but the first copy leaves only after shard_route::resend_interval. For asking again after "nothing new".
+  template <class Message, class OnResponse>
+  request_handle poll(destination to, Message message, std::string purpose, OnResponse on_response) const {
+    return repeat(std::move(to), std::move(message), std::move(purpose), std::move(on_response), true);
+  }
+
+  /// Repeats a request until it has a response or fails, as its `repetition` allows. Then it calls
+  /// `done(call_result<Message::response>)`, once.
+  template <class Message, class Done>
+  void call(destination to, Message message, const call_options& options, Done done) const {
+    const auto inside = state_->gate.enter();
+    if (!inside) return done(call_result<typename Message::response>{});
+    auto& route = layer_.route(to.shard);
+    const std::shared_ptr<open_request> r =
+        std::make_shared<typed_request<Message, Done>>(state_, std::move(to), std::move(message), std::move(done));
+    r->call = options;
+    route.open(r);
+  }
+
+  /// Registers this shard's handler for a kind: `handler(shard_id from, const Message&, responder<Message::response>)`, without the
+  /// responder if the response is void. Requests of this node that wait for it are handled at once. `decode` throws decode_error.
+  template <class Message, class Handler, class Decode>
+  void handle(Handler handler, Decode decode) {
+    auto& route = layer_.route(state_->shard);
+    const auto make = [decode = std::move(decode)](std::string_view bytes) { return std::make_shared<Message>(decode(bytes)); };
+    const auto run = [state = state_, &route, handler = std::move(handler)](const void* message, request_origin&& origin) {
+      const auto from = origin.from;
+      if constexpr (std::is_void_v<typename Message::response>)
+        handler(from, *static_cast<const Message*>(message));
+      else
+        handler(from, *static_cast<const Message*>(message), responder<typename Message::response>(state, route, std::move(origin)));
+    };
+    handled_.push_back(Message::kind);
+    route.set_handler(Message::kind, std::make_shared<shard_route::handler>(shard_route::handler{state_, make, run}));
+  }
+  template <class Message, class Handler>
+  void handle(Handler handler) {
+    handle<Message>(std::move(handler), &Message::decode);
+  }
+
+  /// Its handlers get no further requests. Those that they have may still be answered.
+  void stop_handling();
+  /// Removes the handlers, and declines their unanswered requests with an unknown outcome. Cancels the open requests, and fails the open
+  /// calls. Waits for running handlers and callbacks, so none of them may call it. None runs or exists afterwards.
+  void close() { end(true); }
+
+  /// Its requests that have no response yet.
+  std::vector<request_wait> waits() const;
+  bool is_down(shard_id shard) const { return layer_.route(shard).is_down(); }
+  bool is_restarting(shard_id shard) const { return layer_.route(shard).is_restarting(); }
+
+ private:
+  template <class Message, class Done>
+  class typed_request final : public open_request {
+   public:
+    using response = typename Message::response;
+
+    typed_request(const std::shared_ptr<endpoint_state>& by, destination&& where, Message&& m, Done&& done)
+        : open_request(by, std::move(where), Message::kind, repetition_of<Message>()), message_(std::move(m)), done_(std::move(done)) {}
+
+    const void* message() const noexcept override { return &message_; }
+    std::string encode() const override { return message_.encode(); }
+    bool is_abandoned() const override {
+      if constexpr (requires(const Message& m) { m.is_abandoned(); })
+        return message_.is_abandoned();
+      else
+        return false;
+    }
+    std::shared_ptr<void> decode_response(std::string_view bytes) const override {
+      if constexpr (requires(const Message& m) { m.decode_response(bytes); })
+        return std::make_shared<response>(message_.decode_response(bytes));
+      else
+        return std::make_shared<response>(response::decode(bytes));
+    }
+    void complete(void* r) override { finish({static_cast<response*>(r)}); }
+    void fail(call_failure failure) override { finish({nullptr, std::move(failure)}); }
+    void drop() noexcept override { done_.reset(); }
+
+   private:
+    void finish(call_result<response>&& outcome) {
+      (*done_)(std::move(outcome));
+      drop();
+    }
+
+    const Message message_;
+    std::optional<Done> done_;
+  };
+
+  template <class Message, class OnResponse>
+  request_handle repeat(destination to, Message message, std::string purpose, OnResponse on_response, bool is_poll) const {
+    static_assert(!changes_state(repetition_of<Message>()), "a change can fail, so it needs call()");
+    const auto inside = state_->gate.enter();
+    if (!inside) return {};
+    auto done = [on_response = std::move(on_response)](call_result<typename Message::response> outcome) mutable {
+      if (outcome.response != nullptr) on_response(std::move(*outcome.response));
+    };
+    auto& route = layer_.route(to.shard);
+    const std::shared_ptr<open_request> r =
+        std::make_shared<typed_request<Message, decltype(done)>>(state_, std::move(to), std::move(message), std::move(done));
+    r->purpose = std::move(purpose);
+    r->is_poll = is_poll;
+    return {state_, route, Message::kind, route.open(r)};
+  }
+  void end(bool fails_calls);
+
+  request_layer& layer_;
+  const std::shared_ptr<endpoint_state> state_;
+  std::vector<message_kind> handled_;
+  bool has_stopped_handling_ = false;
+};
+
+}  // namespace crema::actors
