@@ -27,11 +27,11 @@ node_faults::parts fault_dependencies_of(const facade_dependencies& facade) {
 
 cluster_facade::cluster_facade(facade_dependencies parts)
     : parts_(std::move(parts)),
-      forwarder_(std::make_shared<command_forwarder>(parts_.system, parts_.time, parts_.seed, parts_.send)),
-      requests_(std::make_shared<node_requests>(node_requests::parts{
-          parts_.time, parts_.seed, parts_.node, [forwarder = forwarder_] { return forwarder->leader().node; },
-          [&host = parts_.host] { return host.reachable(); }, parts_.send_request, [&host = parts_.host] { return host.is_down(); }})),
-      faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_))) {}
+      forwarder_(std::make_shared<command_forwarder>(parts_.system, parts_.time, parts_.requests, parts_.shard)),
+      requests_(std::make_shared<node_requests>(node_requests::parts{parts_.requests, parts_.shard,
+                                                                     [forwarder = forwarder_] { return forwarder->leader().node; },
+                                                                     [&host = parts_.host] { return host.reachable(); }})),
+      faults_(std::make_shared<node_faults>(fault_dependencies_of(parts_), parts_.requests, parts_.shard)) {}
 
 // A subscriber is woken once the leader reports new events.
 event_page cluster_facade::events(const event_query& query) const {

@@ -44,8 +44,6 @@ class facade_host {
   virtual bool takes_requests() const = 0;
   /// Also true while the leader transfers leadership or starts its actors.
   virtual bool knows_leader() const = 0;
-  /// As of other_nodes.
-  virtual bool is_down() const noexcept = 0;
   /// Calls `go` once the local state has all changes acknowledged before this call, or with a rejection. May call it synchronously.
   virtual void await_linearizable(std::function<void(std::optional<rejection>)> go) = 0;
   /// An upper bound on the staleness of the local state.
@@ -73,10 +71,9 @@ struct facade_dependencies {
   const actors::stored_queries& queries;
   const actors::clock& time;
   facade_host& host;
-  std::string node;                ///< this one's name
-  std::uint64_t seed = 0;          ///< random: for generated idempotency keys
-  command_forwarder::sender send;  ///< to another node's forwarder; lost messages are resent
-  std::function<bool(const std::string& node, std::string message)> send_request;  ///< as node_requests has it
+  actors::request_layer& requests;
+  shard_id shard = 0;
+  std::string node;  ///< this one's name
   node_faults::parts faults;
   std::function<void(const backup_request& wanted, std::function<void(std::optional<rejection>)> done)> backup;  ///< of the state here
   std::function<std::string()> metrics;
@@ -91,7 +88,7 @@ class cluster_facade final : public shard_facade {
  public:
   explicit cluster_facade(facade_dependencies parts);
 
-  /// The command forwarder. It must receive leader changes, peer messages and ticks.
+  /// The command forwarder. It must be told when the actors start and end.
   const std::shared_ptr<command_forwarder>& forwarder() const noexcept { return forwarder_; }
   const std::shared_ptr<node_requests>& requests() const noexcept { return requests_; }
   const std::shared_ptr<node_faults>& faults_between_nodes() const noexcept { return faults_; }

@@ -1,21 +1,18 @@
-// The command forwarder: holds commands until the leader responds, also across leader changes. Part of the clustered facade, which it
-// outlives while a leader still handles a command.
+// The command forwarder: passes commands to the shard's leader through the request layer, and to the actors while they run here. Part of
+// the clustered facade, which it outlives while a leader still handles a command.
 //
-// A command may be sent several times, and a refusal must hold for all of these attempts (docs/adr/0082). Each attempt names a term, and
-// only that term's leader takes it. That leader handles it once (client_sessions.hpp), and first looks up its idempotency key. So its
-// refusal covers all earlier terms. The caller gets a refusal only if it answers the latest attempt.
+// The layer may send a command to the leaders of several terms. Each of them first looks up the command's idempotency key, so its refusal
+// covers all earlier terms (docs/adr/0082). A command that leaves its process without a key gets one that names its request.
 //
-// Thread-safe. Runs no callbacks under its lock.
+// Thread-safe, except that one thread at a time tells it of the actors. Runs no callbacks under its lock.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "actors/execution/clock.hpp"
-#include "cluster/facade/client_sessions.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/encoding/codec.hpp"
@@ -24,16 +21,10 @@
 
 namespace crema::cluster {
 
-/// The leader, as far as this node knows.
+/// The leader that takes commands, as far as this node knows.
 struct leadership {
-  std::uint64_t term = 0;
-  std::string node;                    ///< its name; empty: none is known
-  std::shared_ptr<shard_facade> here;  ///< set if this node leads and its actors run
-
-  /// Also false if this node's leadership in that term is ending and no later term has begun.
-  bool is_leader_in(std::uint64_t t) const noexcept { return here != nullptr && term == t; }
-  /// The journal fails shortly before the loss of leadership is known here. Commands rejected in between go to the next leader.
-  bool is_serving_in(std::uint64_t t) const noexcept { return is_leader_in(t) && here->live(); }
+  std::string node;                    ///< its name; empty: none is known, or it is this node and its actors take no commands
+  std::shared_ptr<shard_facade> here;  ///< set if it is this node
 };
 
 /// The answer to a command that no leader has answered. `progress`: of its attempts.
@@ -43,57 +34,44 @@ inline completion progress_before(const command_request& r) noexcept { return r.
 
 class command_forwarder : public std::enable_shared_from_this<command_forwarder> {
  public:
-  using sender = std::function<void(const std::string& node, std::string message)>;
-  command_forwarder(const system_declaration& system, const actors::clock& time, std::uint64_t seed, sender send);
+  /// `time`: the clock of the layer.
+  command_forwarder(const system_declaration& system, const actors::clock& time, actors::request_layer& layer, shard_id shard);
 
+  /// As command_port::ask().
   void ask(command_request request, response_handler on_answer);
-  /// Sends waiting commands to the new leader.
-  void set_leader(leadership now);
+
+  /// The actors of this term take commands from now on.
+  void serve(std::uint64_t term, std::shared_ptr<shard_facade> actors);
+  /// The actors get no further commands. They may still answer those that they have.
+  void stop_serving();
+  /// The actors have stopped, and will not answer outstanding commands.
+  void actors_ended();
+
   leadership leader() const;
-  bool has_had_leader() const;
+  bool has_had_leader() const { return lost_leader_ms().has_value(); }
   /// Whether the leader was lost within the time that a transfer or an election takes.
   bool has_just_lost_leader() const;
-  /// The node in this process works on a command that has no key, and so cannot be sent to the next leader.
-  bool has_commands_here() const;
-  /// The local leader's actors have stopped, and will not answer outstanding commands.
-  void node_ended();
-  /// Handles a message from another node's forwarder. Throws decode_error.
-  void receive(const std::string& node, std::string_view message);
-  /// Call periodically: expires overdue commands, and resends those that may be lost.
-  void tick();
+  /// The actors in this process work on a command that has no key, and so cannot be sent to the next leader.
+  bool has_commands_here() const { return route_.has_unrepeatable_request(); }
 
  private:
-  struct waiting {
-    command_request request;
-    response_handler on_answer;
-    std::int64_t deadline_ms = 0;
-    completion progress = completion::unknown;  // of all attempts so far, also the caller's own
-    bool has_callers_key = false;
-    std::uint64_t term = 0;    // of the latest attempt
-    std::int64_t sent_ms = 0;  // to another node; 0: it has to be sent
-    bool is_here = false;      // the node in this process has it, and will answer
-  };
-
-  bool may_be_lost(const waiting& w, std::int64_t now_ms) const REQUIRES(mutex_);
-  void pass_on(std::uint64_t number);
-  void receive_response(std::uint64_t number, std::uint64_t term, command_response answer);
-  void receive_response(forwarded_response answer);
-  void respond_to_caller(unique_lock& lock, std::uint64_t number, command_response answer) RELEASE(mutex_);
-  void serve(const std::string& node, forwarded_command command);
-  idempotency_key key_of(std::uint64_t number) const;
+  forwarded_command read_command(std::string_view bytes) const;
+  void execute(shard_facade& actors, const forwarded_command& command, actors::responder<forwarded_response> respond);
+  bool is_serving_in(std::uint64_t term) const;
+  std::optional<std::int64_t> lost_leader_ms() const;
 
   const system_declaration& system_;
   const type_catalog types_;
   const actors::clock& time_;
-  const sender send_;
-  const std::uint64_t life_;  // random session id of this forwarder
+  actors::request_layer& layer_;
+  const shard_id shard_;
+  const actors::shard_route& route_;
   mutable mutex mutex_;
-  leadership leader_ GUARDED_BY(mutex_);
-  std::optional<std::int64_t> lost_leader_ms_ GUARDED_BY(mutex_);  // the last time
-  std::int64_t last_response_ms_ GUARDED_BY(mutex_) = 0;           // from another node
-  std::int64_t answered_up_to_ms_ GUARDED_BY(mutex_) = 0;          // the latest sent_ms of a command that was answered
-  open_requests<waiting> waiting_ GUARDED_BY(mutex_);
-  client_sessions served_ GUARDED_BY(mutex_);
+  std::shared_ptr<shard_facade> here_ GUARDED_BY(mutex_);
+  std::uint64_t term_ GUARDED_BY(mutex_) = 0;  // of `here_`
+  std::optional<std::int64_t> stopped_serving_ms_ GUARDED_BY(mutex_);
+  actors::request_endpoint client_;
+  std::optional<actors::request_endpoint> server_;  // of the actors
 };
 
 }  // namespace crema::cluster

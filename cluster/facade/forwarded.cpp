@@ -10,7 +10,6 @@ namespace crema::cluster {
 
 namespace {
 
-enum class message_kind : std::uint8_t { command = 1, answer = 2 };       // FROZEN
 enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FROZEN
 
 // Which of a message's optional parts follow. FROZEN
@@ -24,15 +23,7 @@ enum : std::uint8_t {
   has_owners = 64,
   has_sender = 128
 };
-enum : std::uint8_t {
-  is_remote = 1,
-  is_refused = 2,
-  is_replayed = 4,
-  has_row = 8,
-  has_pending_shards = 16,
-  has_children = 32,
-  has_answer = 64
-};
+enum : std::uint8_t { is_refused = 2, is_replayed = 4, has_row = 8, has_pending_shards = 16, has_children = 32, has_answer = 64 };
 
 constexpr std::uint8_t flag(bool set, std::uint8_t bit) noexcept { return set ? bit : std::uint8_t{0}; }
 
@@ -59,7 +50,6 @@ void add_removed_paths(std::vector<std::string>& paths, const std::string& prefi
 
 command_request read_request(wire::reader& in, std::uint8_t flags, const type_catalog& types) {
   command_request r;
-  r.time_limit = std::chrono::milliseconds(in.varint());
   r.trace = parse_traceparent(in.bytes()).value_or(trace_context());  // a command of the node itself has none
   r.principal = read_principal(in);
   r.is_external_fact = (flags & is_fact) != 0;
@@ -190,16 +180,15 @@ page_query read_page_query(wire::reader& in, const system_declaration& system) {
   return q;
 }
 
-std::string encode(const forwarded_command& c) {
-  const auto& r = c.request;
+std::string forwarded_command::encode() const {
+  const auto& r = request;
   const auto flags =
       static_cast<std::uint8_t>(flag(r.id.has_value(), has_id) | flag(r.expected_version.has_value(), has_version) |
                                 flag(static_cast<bool>(r.read_only.row), has_read_only) | flag(r.idempotency.has_value(), has_key) |
                                 flag(r.trace.state != nullptr, has_state) | flag(r.is_external_fact, is_fact) |
                                 flag(!r.owners.empty(), has_owners) | flag(r.sender.bits != 0, has_sender));
-  auto out = encode(message_kind::command, c.id.number, c.term, flags, c.id.session, c.oldest_open);
+  auto out = cluster::encode(flags, context, to_traceparent(r.trace));
   encoder put{out};
-  put(c.context, std::max<std::int64_t>(0, r.time_limit.count()), to_traceparent(r.trace));
   put_principal(out, r.principal);
   if (r.sender.bits != 0) put.fixed64(r.sender.bits);
   if (r.trace.state) put(*r.trace.state);
@@ -223,44 +212,40 @@ std::string encode(const forwarded_command& c) {
   return out;
 }
 
-std::string encode(const forwarded_response& a) {
-  const auto& refused = a.answer.refused;
-  const auto& row = a.answer.resource;
-  const auto flags = static_cast<std::uint8_t>(
-      flag(a.not_leading, is_remote) | flag(refused.has_value(), is_refused) | flag(a.answer.replayed, is_replayed) |
-      flag(static_cast<bool>(row.row), has_row) | flag(!a.answer.pending_shards.empty(), has_pending_shards) |
-      flag(!a.answer.children.empty(), has_children) | flag(static_cast<bool>(a.answer.answer), has_answer));
-  auto out = encode(message_kind::answer, a.number, a.term, flags);
+std::string forwarded_response::encode() const {
+  const auto& refused = answer.refused;
+  const auto& row = answer.resource;
+  const auto flags =
+      static_cast<std::uint8_t>(flag(refused.has_value(), is_refused) | flag(answer.replayed, is_replayed) |
+                                flag(static_cast<bool>(row.row), has_row) | flag(!answer.pending_shards.empty(), has_pending_shards) |
+                                flag(!answer.children.empty(), has_children) | flag(static_cast<bool>(answer.answer), has_answer));
+  auto out = cluster::encode(flags);
   if (refused) put_rejection(out, *refused);
   if (row.row) {
     encoder{out}(row.id, row.version);
     encode_value(row.row, out);
   }
-  if (!a.answer.pending_shards.empty()) encoder{out}(a.answer.pending_shards);
-  if (!a.answer.children.empty()) encoder{out}(a.answer.children.size());
-  for (const auto& child : a.answer.children) encoder{out}(child.collection, child.id);
-  if (a.answer.answer) wire::put_bytes(out, encode_answer(a.answer.answer));
+  if (!answer.pending_shards.empty()) encoder{out}(answer.pending_shards);
+  if (!answer.children.empty()) encoder{out}(answer.children.size());
+  for (const auto& child : answer.children) encoder{out}(child.collection, child.id);
+  if (answer.answer) wire::put_bytes(out, encode_answer(answer.answer));
   return out;
 }
 
-std::variant<forwarded_command, forwarded_response> decode_forwarded(std::string_view message, const type_catalog& types) {
-  wire::reader in(message);
-  const auto kind = static_cast<message_kind>(in.byte());
-  const auto number = in.varint();
-  const auto term = in.varint();
+forwarded_command forwarded_command::decode(std::string_view bytes, const type_catalog& types) {
+  wire::reader in(bytes);
   const auto flags = in.byte();
-  switch (kind) {
-    case message_kind::command: {
-      forwarded_command c{{in.varint(), number}, term, in.varint(), {}};
-      c.context = static_cast<stored_id>(in.varint());
-      try {
-        c.request = read_request(in, flags, types);
-      } catch (const decode_error& e) { c.unreadable = e.what(); }
-      return c;
-    }
-    case message_kind::answer: return forwarded_response{number, term, (flags & is_remote) != 0, read_answer(in, flags, types)};
-  }
-  throw decode_error("a node sent a message that is neither a command nor a response");
+  forwarded_command c{{}, static_cast<stored_id>(in.varint())};
+  try {
+    c.request = read_request(in, flags, types);
+  } catch (const decode_error& e) { c.unreadable = e.what(); }
+  return c;
+}
+
+forwarded_response forwarded_response::decode(std::string_view bytes, const type_catalog& types) {
+  wire::reader in(bytes);
+  const auto flags = in.byte();
+  return {read_answer(in, flags, types)};
 }
 
 void layout(auto& io, is<actors::message_batch> auto& b) {

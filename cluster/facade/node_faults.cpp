@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "cluster/facade/forwarded.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
@@ -17,7 +18,17 @@ namespace {
 using nlohmann::json;
 
 constexpr std::int64_t duration_ms_max = 600'000, delay_ms_max = 60'000, clock_offset_ms_max = 366LL * 24 * 3600 * 1000;
-constexpr std::int64_t announce_every_ms = 1000, announcement_lasts_ms = 3000;
+constexpr std::int64_t announcement_lasts_ms = 3000;
+
+struct fault_message {
+  static constexpr auto kind = actors::message_kind::fault;
+  using response = empty_response;  // the receiver takes no part, so an announcement need not be repeated
+
+  std::string text;  // JSON
+
+  std::string encode() const { return text; }
+  static fault_message decode(std::string_view bytes) { return {std::string(bytes)}; }
+};
 
 rejection bad(std::string field, const std::string& fix) {
   auto detail = "Field '" + field + "' " + fix;
@@ -59,6 +70,13 @@ std::vector<field_spec> node_fault_request::fields() {
           field<&r::delay_max_ms>("delayMaxMs").at_least(0).at_most(delay_ms_max),
           field<&r::by_ms>("byMs").at_least(-clock_offset_ms_max).at_most(clock_offset_ms_max),
           field<&r::note>("note").length(0, 200)};
+}
+
+node_faults::node_faults(parts p, actors::request_layer& layer, shard_id shard)
+    : parts_(std::move(p)), shard_(shard), endpoint_(layer, shard) {
+  endpoint_.handle<fault_message>([this](shard_id, const fault_message& m, const actors::responder<empty_response>& respond) {
+    if (!receive(m.text)) respond({});
+  });
 }
 
 bool node_faults::is_between_nodes(const json& fields) const {
@@ -115,25 +133,30 @@ result<json> node_faults::add(const json& fields) {
   return shown;
 }
 
+// Once only: a late copy could begin a fault again after its removal.
 void node_faults::tell_all(const json& message) const {
-  const auto text = dump_json(message);
+  const fault_message told{dump_json(message)};
   for (const auto& node : parts_.nodes())
-    if (node != parts_.node) parts_.send(node, text);
+    if (node != parts_.node) endpoint_.send(actors::destination::on_node(shard_, node), told);
 }
 
-void node_faults::receive(const std::string& message) {
+// Returns false if this node takes no part in the fault.
+bool node_faults::receive(const std::string& message) {
+  const auto ignore = [](const std::string& why) {
+    telemetry::log(telemetry::level::warn, "another node injects a fault, and this one does not take part", {{"why", why}});
+    return false;
+  };
   auto fields = json_or_discarded(message);
   const auto id = fields.is_object() ? fields.value("id", json(0)) : json();
-  if (!id.is_number_unsigned()) throw decode_error("a fault has no id");
-  if (!parts_.enabled)
-    return telemetry::log(telemetry::level::warn, "another node injects a fault, and this one does not take part (faults.enabled)", {});
+  if (!id.is_number_unsigned()) return ignore("The fault has no id.");
+  if (!parts_.enabled) return ignore("faults.enabled is false.");
   fields.erase("id");
   if (fields.empty()) {
     end([id](const fault& f) { return id == 0 || f.id == id; });
-    return;
+    return true;
   }
   auto f = parse_fault_request(fields);
-  if (!f) throw decode_error(f.why().detail);
+  if (!f) return ignore(f.why().detail);
   f->id = id;
   {
     const lock_guard lock(mutex_);
@@ -141,10 +164,11 @@ void node_faults::receive(const std::string& message) {
     for (auto& known : all_) {
       if (known.id != f->id || known.asked.kind != node_fault_kind::zombie || known.asked.target != f->asked.target) continue;
       if (known.to != parts_.node) known.ends_ms = parts_.time.steady_ms() + announcement_lasts_ms;
-      if (f->asked.kind == node_fault_kind::zombie) return;
+      if (f->asked.kind == node_fault_kind::zombie) return true;
     }
   }
   begin(std::move(*f));
+  return true;
 }
 
 void node_faults::begin(fault f) {
@@ -191,6 +215,7 @@ std::size_t node_faults::end(const std::function<bool(const fault&)>& which) {
   unique_lock lock(mutex_);
   std::copy_if(all_.begin(), all_.end(), std::back_inserter(over), which);
   std::erase_if(all_, which);
+  for (const auto& f : over) std::erase_if(announcements_, [&f](const auto& a) { return a.first.first == f.id; });
   lock.unlock();
   for (const auto& f : over) {
     if (f.from == parts_.node) parts_.inject_connection_fault(f.to, {});
@@ -208,14 +233,22 @@ std::size_t node_faults::remove(std::optional<std::uint64_t> id) {
 void node_faults::tick() {
   const auto now = parts_.time.steady_ms();
   end([now](const fault& f) { return f.ends_ms <= now; });
-  unique_lock lock(mutex_);
-  if (now < announces_at_ms_) return;
-  announces_at_ms_ = now + announce_every_ms;
-  const auto present = all_;
-  lock.unlock();
-  for (const auto& f : present)
-    if (f.asked.kind == node_fault_kind::zombie && f.to == parts_.node)
-      tell_all({{"id", f.id}, {"target", f.asked.target}, {"kind", "zombie"}});
+  if (is_zombie()) announce_zombies();
+}
+
+// A node that takes part does not respond, so the request layer repeats the announcement for as long as the fault lasts.
+void node_faults::announce_zombies() {
+  const auto nodes = parts_.nodes();
+  const lock_guard lock(mutex_);
+  for (const auto& f : all_) {
+    if (f.asked.kind != node_fault_kind::zombie || f.to != parts_.node) continue;
+    for (const auto& node : nodes) {
+      if (node == parts_.node || announcements_.contains({f.id, node})) continue;
+      fault_message told{dump_json({{"id", f.id}, {"target", f.asked.target}, {"kind", "zombie"}})};
+      announcements_[{f.id, node}] =
+          endpoint_.request(actors::destination::on_node(shard_, node), std::move(told), "an injected fault", [](empty_response) {});
+    }
+  }
 }
 
 bool node_faults::is_zombie() {

@@ -8,14 +8,17 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <crema/declaration.hpp>
 #include <crema/result.hpp>
 #include "actors/execution/clock.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 #include "cluster/transport/peer_transport.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/encoding/codec.hpp"
@@ -66,10 +69,9 @@ class node_faults final : public node_fault_port {
  public:
   struct parts {
     const actors::clock& time;
-    std::string node;                                 ///< this one
-    bool enabled = false;                             ///< faults.enabled
-    std::function<std::vector<std::string>()> nodes;  ///< of the cluster
-    std::function<void(const std::string& node, std::string message)> send;
+    std::string node;                                                                                   ///< this one
+    bool enabled = false;                                                                               ///< faults.enabled
+    std::function<std::vector<std::string>()> nodes;                                                    ///< of the cluster
     std::function<void(const std::string& to, const connection_fault& fault)> inject_connection_fault;  ///< from this node
     std::function<void(std::chrono::milliseconds)> pause;                                               ///< this process; returns at once
     std::function<void()> step_down;
@@ -77,7 +79,8 @@ class node_faults final : public node_fault_port {
     std::function<void(const machine_fault&)> inject_machine_fault = [](const machine_fault&) {};
     std::function<void()> mark_damaged = {};  ///< all replicas here
   };
-  explicit node_faults(parts p) : parts_(std::move(p)) {}
+  /// It talks to the node_faults of the same shard on the other nodes.
+  node_faults(parts p, actors::request_layer& layer, shard_id shard);
 
   bool is_between_nodes(const nlohmann::json& fields) const override;
   result<nlohmann::json> add(const nlohmann::json& fields) override;
@@ -86,8 +89,6 @@ class node_faults final : public node_fault_port {
   /// Whether this node's liveness is to fail.
   bool is_zombie();
 
-  /// Handles a fault request that another node has broadcast. Throws decode_error.
-  void receive(const std::string& message);
   /// Call periodically: removes expired faults.
   void tick();
 
@@ -102,14 +103,18 @@ class node_faults final : public node_fault_port {
   void begin(fault f);
   void update_this_node(const fault& changed, bool has_begun);
   std::size_t end(const std::function<bool(const fault&)>& which);
+  bool receive(const std::string& message);
+  void announce_zombies();
   void tell_all(const nlohmann::json& message) const;
   static nlohmann::json show(const fault& f);
 
   const parts parts_;
   mutex mutex_;
   std::vector<fault> all_ GUARDED_BY(mutex_);
-  std::int64_t announces_at_ms_ GUARDED_BY(mutex_) = 0;
+  std::map<std::pair<std::uint64_t, std::string>, actors::request_handle> announcements_ GUARDED_BY(mutex_);  ///< by fault and receiver
   std::uint64_t last_id_ GUARDED_BY(mutex_) = 1'000'000;  ///< the actors count theirs from 1
+  const shard_id shard_;
+  actors::request_endpoint endpoint_;
 };
 
 }  // namespace crema::cluster

@@ -5,23 +5,51 @@
 #include <span>
 #include <utility>
 
+#include "cluster/byte_layout.hpp"
+
 namespace crema::cluster {
 
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto follow_furthest_within = 20ms, raise_interval_min = 10ms, ask_leader_again_after = 100ms;
+constexpr auto follow_furthest_within = 20ms, raise_interval_min = 10ms;
 constexpr auto raise_awaited_for = 500ms;
-constexpr auto raise_wanted_for = 10s;  // longer than a failover
+
+struct watermark_promise {
+  actors::journal_gap gap;
+
+  std::string encode() const { return cluster::encode(gap.first, gap.end); }
+  static watermark_promise decode(std::string_view bytes) {
+    wire::reader in(bytes);
+    return {{in.varint(), in.varint()}};
+  }
+};
+
+// Asks the leader to record nothing more before a sequence.
+struct watermark_request {
+  static constexpr auto kind = actors::message_kind::watermark;
+  using response = watermark_promise;
+
+  std::uint64_t wanted = 0;
+
+  std::string encode() const { return cluster::encode(wanted); }
+  static watermark_request decode(std::string_view bytes) { return {wire::reader(bytes).varint()}; }
+};
 
 }  // namespace
 
-shard_levelling::shard_levelling(std::shared_ptr<environment> env)
-    : env_(std::move(env)), loop_(env_->make_loop(loop_kind::replica, [this] { return step(); })) {}
+shard_levelling::shard_levelling(std::shared_ptr<environment> env, actors::request_layer& layer)
+    : env_(std::move(env)), layer_(layer), loop_(env_->make_loop(loop_kind::replica, [this] { return step(); })) {}
 
 void shard_levelling::add(shard s) {
-  shards_.push_back({std::move(s)});
+  auto endpoint = std::make_unique<actors::request_endpoint>(layer_, static_cast<shard_id>(shards_.size()));
+  endpoint->handle<watermark_request>(
+      [running = s.actors](shard_id, const watermark_request& r, const actors::responder<watermark_promise>& respond) {
+        const auto here = running();
+        here ? here->advance_to(r.wanted, [respond](actors::journal_gap gap) { respond({gap}); }) : respond.decline();
+      });
+  shards_.push_back({std::move(s), std::move(endpoint)});
   const lock_guard lock(mutex_);
   promises_.emplace_back();
 }
@@ -39,6 +67,7 @@ void shard_levelling::start() {
 
 void shard_levelling::stop() {
   loop_->stop();
+  for (auto& s : shards_) s.endpoint->close();
   subscriptions_.clear();
 }
 
@@ -52,8 +81,10 @@ std::uint64_t shard_levelling::watermark(shard_id of) const {
 
 void shard_levelling::receive(shard_id from, actors::journal_gap promised) {
   unique_lock lock(mutex_);
-  if (auto& latest = promises_[from].latest; promised.end > latest.end) latest = promised;
-  const bool is_awaited = !raises_.empty();
+  auto& p = promises_[from];
+  if (promised.end > p.latest.end) p.latest = promised;
+  p.is_asked = false;
+  const bool is_awaited = !raises_.empty() || p.goal > p.latest.end;
   lock.unlock();
   listeners_.wake();
   if (is_awaited) step_within(0ms);
@@ -96,12 +127,10 @@ instant shard_levelling::step() {
       if (r.goal != 0) continue;
       r.goal = std::ranges::max(std::span(offsets).subspan(r.of.first, r.of.count));
       r.deadline = now + raise_awaited_for;
-      for (auto& s : std::span(shards_).subspan(r.of.first, r.of.count)) {
-        s.goal = std::max(s.goal, r.goal);
-        s.wanted_until = now + raise_wanted_for;
-      }
+      const lock_guard raising(mutex_);
+      for (auto& p : std::span(promises_).subspan(r.of.first, r.of.count)) p.goal = std::max(p.goal, r.goal);
     }
-    ask_leaders(now);
+    for (shard_id number = 0; number < shards_.size(); ++number) ask_leader(number);
     for (auto& r : raises)
       if (r.go && now < r.deadline && !is_reached(r)) waiting.push_back(std::exchange(r, {}));
   } catch (const storage::storage_error&) {}  // the shard's host reports it, and stops the node or rebuilds the replica
@@ -114,19 +143,17 @@ instant shard_levelling::step() {
   return event_loop::when_woken;
 }
 
-void shard_levelling::ask_leaders(instant now) {
-  for (shard_id number = 0; number < shards_.size(); ++number) {
-    auto& s = shards_[number];
-    if (now >= s.wanted_until || watermark(number) >= s.goal) continue;
-    step_within(ask_leader_again_after);
-    if (s.asked_for == s.goal && now - s.asked_at < ask_leader_again_after) continue;
-    s.asked_for = s.goal;
-    s.asked_at = now;
-    if (const auto node = s.actors())
-      node->advance_to(s.goal, std::bind_front(&shard_levelling::receive, this, number));
-    else if (s.ask_leader)
-      s.ask_leader(s.goal);
-  }
+// One question at a time. Replacing it whenever the goal rises would drop every answer under load.
+void shard_levelling::ask_leader(shard_id of) {
+  unique_lock lock(mutex_);
+  const auto known = promises_[of];
+  lock.unlock();
+  if (known.is_asked || known.latest.end >= known.goal || watermark(of) >= known.goal) return;
+  lock.lock();
+  promises_[of].is_asked = true;
+  lock.unlock();
+  shards_[of].question = shards_[of].endpoint->request(of, watermark_request{known.goal}, "the merged events",
+                                                       [this, of](const watermark_promise& p) { receive(of, p.gap); });
 }
 
 bool shard_levelling::is_reached(const raise& r) const {

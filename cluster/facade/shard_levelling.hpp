@@ -11,6 +11,7 @@
 #include <memory>
 #include <vector>
 
+#include "actors/network/requests/request_endpoint.hpp"
 #include "actors/shard.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/state_listeners.hpp"
@@ -25,10 +26,9 @@ class shard_levelling {
     shard_facade& facade;
     std::function<std::unique_ptr<subscription>(std::function<void()>)> subscribe;  ///< as the facade's, but the wake-ups may be late
     std::function<std::shared_ptr<actors::shard>()> actors;                         ///< null while they run on another node
-    std::function<void(std::uint64_t watermark)> ask_leader = {};                   ///< on another node, which answers to receive()
   };
 
-  explicit shard_levelling(std::shared_ptr<environment> env);
+  shard_levelling(std::shared_ptr<environment> env, actors::request_layer& layer);
 
   /// Adds the next shard, before start().
   void add(shard s);
@@ -43,12 +43,11 @@ class shard_levelling {
   std::unique_ptr<subscription> subscribe(std::function<void()> wake) { return listeners_.add(std::move(wake)); }
   /// Raises the watermarks of these shards to the end of the furthest one. `go`, if set, is called then, or after a short time.
   void raise_watermarks(shard_range of, std::function<void()> go = {});
-  void receive(shard_id from, actors::journal_gap promised);
 
  private:
   struct followed_shard : shard {
-    std::uint64_t goal = 0, asked_for = 0;  // of its watermark
-    instant wanted_until = {}, asked_at = {};
+    std::unique_ptr<actors::request_endpoint> endpoint;
+    actors::request_handle question = {};  // belongs to the loop
   };
   struct raise {
     shard_range of;
@@ -59,15 +58,19 @@ class shard_levelling {
   struct promises {
     actors::journal_gap latest;
     std::uint64_t watermark = 0;  // of an earlier one, whose preceding records are here
+    std::uint64_t goal = 0;       // the highest watermark that a reader has wanted
+    bool is_asked = false;
   };
 
   void step_within(std::chrono::milliseconds delay);
   instant step();
-  void ask_leaders(instant now);
+  void ask_leader(shard_id of);
+  void receive(shard_id from, actors::journal_gap promised);
   bool is_reached(const raise& r) const;
 
   const std::shared_ptr<environment> env_;
-  std::vector<followed_shard> shards_;  // their goals and times belong to the loop
+  actors::request_layer& layer_;
+  std::vector<followed_shard> shards_;
   std::vector<std::unique_ptr<subscription>> subscriptions_;
   state_listeners listeners_;
 

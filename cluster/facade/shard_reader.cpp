@@ -1,4 +1,5 @@
-// Remote reads of a shard: shard_reader issues requests, shard_calls transports them, and shard_server answers them from a replica.
+// Remote reads of a shard: shard_reader issues requests, shard_calls passes them to the request layer, and shard_server answers them from a
+// replica.
 #include "cluster/facade/shard_reader.hpp"
 
 #include <algorithm>
@@ -7,16 +8,16 @@
 #include <fstream>
 #include <future>
 #include <map>
-#include <set>
 #include <stop_token>
 #include <utility>
 #include <vector>
 
+#include "actors/network/requests/request_endpoint.hpp"
 #include "actors/stored_queries.hpp"
-#include "cluster/host/linearizable_reads.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
+#include "core/encoding/reply_codec.hpp"
 #include "core/queries/row_order.hpp"
 #include "core/queries/virtual_view.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -44,12 +45,40 @@ enum class question : std::uint8_t {
   open_entries,  ///< storage/layout/open_records.hpp
 };
 
-enum class call_kind : std::uint8_t { question = 1, answer = 2, refusal = 3 };  // FROZEN
+struct shard_answer {
+  result<std::string> is;
+
+  std::string encode() const {
+    auto out = cluster::encode(is.ok());
+    is ? void(out.append(*is)) : put_rejection(out, is.why());
+    return out;
+  }
+  static shard_answer decode(std::string_view bytes) {
+    wire::reader in(bytes);
+    if (in.byte() == 0) return {read_rejection(in)};
+    return {std::string(in.rest())};
+  }
+};
+
+// A long scan is asked for again while it runs. The repeat must not take another thread.
+struct shard_query {
+  static constexpr auto kind = actors::message_kind::shard_query;
+  static constexpr auto repeats = actors::repetition::single_flight;
+  using response = shard_answer;
+
+  std::string asked;  // a question and its arguments
+
+  question what() const { return static_cast<question>(asked.front()); }
+  std::string encode() const { return asked; }
+  static shard_query decode(std::string_view bytes) {
+    if (bytes.empty()) throw decode_error("a node sent an empty query");
+    return {std::string(bytes)};
+  }
+};
 
 // Called once, on any thread. Must not block, since that may be the thread that delivers all responses.
 using reply = std::function<void(result<std::string>)>;
 
-constexpr std::int64_t ask_again_after_ms = 1000;
 constexpr std::size_t server_threads = 2;  // so that one long sort does not block other requests
 constexpr std::uint64_t answer_bytes_max = 1U << 20U;
 constexpr std::chrono::milliseconds await_copy_for{100};  // then other questions have their turn
@@ -58,13 +87,6 @@ constexpr std::int64_t copy_forgotten_ms = 30'000;
 rejection has_no_replica() { return rejection::stopped("This node has no replica of the shard any more; try again."); }
 
 rejection no_replica_answers() { return rejection::overloaded("No replica of this shard responds; try again."); }
-
-std::string encode_reply(std::uint64_t number, const result<std::string>& answer) {
-  if (answer) return encode(call_kind::answer, number) + *answer;
-  auto out = encode(call_kind::refusal, number);
-  put_rejection(out, answer.why());
-  return out;
-}
 
 storage::table read_table(wire::reader& in) {
   const auto number = in.byte();
@@ -121,8 +143,6 @@ std::vector<storage::open_entry> open_entries_from(std::string_view answer) {
 // Thread-safe. Requests as cheap as a row read are served inline. The others use two threads, started on first use.
 class shard_server {
  public:
-  using request_id = std::pair<std::string, std::uint64_t>;  ///< the asking node, and its number for the request
-
   explicit shard_server(const shard_reader::parts& p)
       : replica_(p.replica),
         time_(p.time),
@@ -135,21 +155,21 @@ class shard_server {
     for (auto& worker : workers_) worker = env_.make_loop(loop_kind::waiting, [this] { return work(); });
   }
 
-  /// Throws decode_error. A request rejected as `stopped` should be retried on a node that has a replica.
-  void serve(request_id id, std::string_view asked, reply done) {
-    const auto what = static_cast<question>(wire::reader(asked).byte());
-    if (!replica_.is_there()) return done(has_no_replica());
-    replica_.await_linearizable(
-        [this, what, id = std::move(id), asked = std::string(asked), done = std::move(done)](std::optional<rejection> why) {
-          if (why)
-            done(std::move(*why));
-          else if (what == question::value || what == question::row || what == question::open_entries)
-            done(answer(asked));
-          else
-            post([this, id, asked, done, until_ms = time_.steady_ms() + ask_again_after_ms] {
-              if (time_.steady_ms() < until_ms) answer_once(id, asked, done);  // else it was asked again, or given up
-            });
+  /// Declines the query if this node has no replica, so that it goes to one that has.
+  void serve(const shard_query& query, const actors::responder<shard_answer>& respond) {
+    if (!replica_.is_there()) return respond.decline();
+    const auto until_ms = time_.steady_ms() + respond.origin().time_left_ms;
+    replica_.await_linearizable([this, query, respond, until_ms](std::optional<rejection> why) {
+      const auto what = query.what();
+      if (why)
+        reply_to(respond, std::move(*why));
+      else if (what == question::value || what == question::row || what == question::open_entries)
+        reply_to(respond, answer(query.asked));
+      else
+        post([this, query, respond, until_ms] {
+          time_.steady_ms() < until_ms ? reply_to(respond, answer(query.asked)) : respond.decline();
         });
+    });
   }
 
   const storage::derived_catalog& derived() const noexcept { return queries_.derived(); }
@@ -177,16 +197,8 @@ class shard_server {
   }
 
  private:
-  // A long scan is asked for again while it runs. The repeat must not take another thread.
-  void answer_once(const request_id& id, std::string_view asked, const reply& done) {
-    unique_lock lock(mutex_);
-    if (!running_.insert(id).second) return;
-    lock.unlock();
-    auto made = answer(asked);
-    lock.lock();
-    running_.erase(id);
-    lock.unlock();
-    done(std::move(made));
+  static void reply_to(const actors::responder<shard_answer>& respond, result<std::string> made) {
+    !made&& made.why().kind == rejection_kind::stopped ? respond.decline() : respond({std::move(made)});
   }
 
   result<std::string> answer(std::string_view asked) try {
@@ -332,35 +344,24 @@ class shard_server {
   std::stop_source stop_;
   std::map<std::uint64_t, lent_copy> copies_ GUARDED_BY(mutex_);  // by the number of their backup
   std::deque<std::function<void()>> work_ GUARDED_BY(mutex_);
-  std::set<request_id> running_ GUARDED_BY(mutex_);
   std::array<std::unique_ptr<event_loop>, server_threads> workers_;
 };
 
-// Sends requests to a node that has a replica, and matches the responses. Requests are read-only, so they can be resent.
-//
-// Row requests are batched as in Nagle's algorithm: while one is in flight, later ones wait for its response or the next tick.
-//
-// Thread-safe. Runs no callbacks under its lock.
+// Connects a reader and its server to the request layer. Thread-safe.
 class shard_calls {
  public:
-  shard_calls(const shard_reader::parts& p, shard_server& server) : parts_(p), server_(server), waiting_(p.seed) {}
+  shard_calls(const shard_reader::parts& p, shard_server& server) : parts_(p), endpoint_(p.requests, p.runtime.place.shard) {
+    endpoint_.handle<shard_query>([&server](shard_id, const shard_query& query, const auto& respond) { server.serve(query, respond); });
+  }
 
   void call(std::string asked, reply done) {
-    const auto to = whom_to_ask();
-    const auto now_ms = parts_.time.steady_ms();
-    unique_lock lock(mutex_);
-    if (stopped_) {
-      lock.unlock();
-      return done(no_replica_answers());
-    }
-    const auto what = static_cast<question>(asked.front());
-    const bool is_for_row = (what == question::value || what == question::row) && to != parts_.node;
-    const bool is_held = is_for_row && waiting_.find(last_for_row_) != nullptr;
-    const auto number = waiting_.add({asked, std::move(done), now_ms + parts_.time_limit.count(), now_ms, is_held ? std::string() : to});
-    if (is_held) return held_.push_back(number);
-    if (is_for_row) last_for_row_ = number;
-    lock.unlock();
-    pass_on(number, to, asked);
+    shard_query query{std::move(asked)};
+    const bool is_for_row = query.what() == question::value || query.what() == question::row;
+    endpoint_.call(actors::destination::replica_of(parts_.runtime.place.shard), std::move(query),
+                   {.time_limit = parts_.time_limit, .follows_availability = true, .is_batched = is_for_row},
+                   [done = std::move(done)](const actors::call_result<shard_answer>& r) {
+                     r.response != nullptr ? done(std::move(r.response->is)) : done(no_replica_answers());
+                   });
   }
 
   /// The result waits for the answer.
@@ -378,104 +379,12 @@ class shard_calls {
     return std::move(*answer);
   }
 
-  void receive(const std::string& node, std::string_view message) {
-    wire::reader in(message);
-    const auto kind = static_cast<call_kind>(in.byte());
-    const auto number = in.varint();
-    switch (kind) {
-      case call_kind::question:
-        return server_.serve({node, number}, in.rest(),
-                             [this, node, number](const result<std::string>& a) { parts_.send(node, encode_reply(number, a)); });
-      case call_kind::answer: return take(number, std::string(in.rest()));
-      case call_kind::refusal: return take(number, read_rejection(in));
-    }
-    throw decode_error("a node sent a message that is neither a query nor a response");
-  }
-
-  void tick() {
-    const auto to = whom_to_ask();
-    const auto now_ms = parts_.time.steady_ms();
-    const auto may_be_lost = [&](const waiting& w) { return w.sent_to != to || now_ms - w.sent_ms >= ask_again_after_ms; };
-    const bool is_down = parts_.is_down(), is_restarting = parts_.is_restarting();
-    unique_lock lock(mutex_);
-    for (const auto number : waiting_.numbers_if([&](const waiting&) { return is_restarting; })) {
-      auto& deadline_ms = waiting_.find(number)->deadline_ms;
-      deadline_ms = std::max(deadline_ms, now_ms + answer_after_restart_within.count());
-    }
-    const bool fails_all = stopped_ || is_down;
-    const auto late = waiting_.take_if([&](const waiting& w) { return fails_all || now_ms >= w.deadline_ms; });
-    held_.clear();      // they were never sent, so they count as lost
-    last_for_row_ = 0;  // a lost question must not hold up later ones
-    pass_on(waiting_.numbers_if(may_be_lost), to, lock);
-    for (const auto& w : late) w.done(no_replica_answers());
-  }
-
-  void stop() {
-    unique_lock lock(mutex_);
-    stopped_ = true;
-    lock.unlock();
-    tick();
-  }
+  /// Rejects all pending and future calls.
+  void stop() { endpoint_.close(); }
 
  private:
-  struct waiting {
-    std::string asked;
-    reply done;
-    std::int64_t deadline_ms = 0, sent_ms = 0;
-    std::string sent_to;  // empty: not sent
-  };
-
-  // Empty if no node is available.
-  std::string whom_to_ask() const { return parts_.replica.is_there() ? parts_.node : parts_.leader(); }
-
-  void pass_on(std::uint64_t number, const std::string& to, const std::string& asked) {
-    if (to == parts_.node)
-      server_.serve({to, number}, asked, [this, number](result<std::string> answer) { take(number, std::move(answer)); });
-    else if (!to.empty())
-      parts_.send(to, encode(call_kind::question, number) + asked);
-  }
-
-  void pass_on(const std::vector<std::uint64_t>& numbers, const std::string& to, unique_lock& lock) RELEASE(mutex_) {
-    const auto now_ms = parts_.time.steady_ms();
-    std::vector<std::pair<std::uint64_t, std::string>> questions;
-    for (const auto number : numbers) {
-      auto* const w = waiting_.find(number);
-      if (w == nullptr) continue;
-      w->sent_to = to;
-      w->sent_ms = now_ms;
-      questions.emplace_back(number, w->asked);
-    }
-    lock.unlock(mutex_);
-    for (const auto& [number, asked] : questions) pass_on(number, to, asked);
-  }
-
-  void pass_on_held() {
-    const auto to = whom_to_ask();
-    unique_lock lock(mutex_);
-    if (!held_.empty()) last_for_row_ = held_.back();
-    const auto numbers = std::exchange(held_, {});
-    pass_on(numbers, to, lock);
-  }
-
-  void take(std::uint64_t number, result<std::string> answer) {
-    unique_lock lock(mutex_);
-    auto* const w = waiting_.find(number);
-    if (w == nullptr) return;  // it was sent twice, or is too late
-    if (!answer && answer.why().kind == rejection_kind::stopped) return w->sent_to.clear();
-    const auto done = waiting_.take(number).done;
-    const bool releases_held = number == last_for_row_ && !held_.empty();
-    lock.unlock();
-    done(std::move(answer));
-    if (releases_held) pass_on_held();
-  }
-
   const shard_reader::parts& parts_;
-  shard_server& server_;
-  mutex mutex_;
-  open_requests<waiting> waiting_ GUARDED_BY(mutex_);
-  std::uint64_t last_for_row_ GUARDED_BY(mutex_) = 0;   // the last question for a row that was sent
-  std::vector<std::uint64_t> held_ GUARDED_BY(mutex_);  // such questions, until that is answered
-  bool stopped_ GUARDED_BY(mutex_) = false;
+  actors::request_endpoint endpoint_;
 };
 
 namespace {
@@ -697,12 +606,7 @@ void shard_reader::fetch_copy(const std::filesystem::path& file, const std::stop
   } catch (const query_rejected&) {}  // then the copy over there is deleted later
 }
 
-void shard_reader::receive(const std::string& node, std::string_view message) { calls_->receive(node, message); }
-
-void shard_reader::tick() {
-  calls_->tick();
-  server_->tick();
-}
+void shard_reader::tick() { server_->tick(); }
 
 void shard_reader::stop() {
   server_->stop();

@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "actors/execution/clock.hpp"
+#include "actors/network/requests/request_layer.hpp"
 #include "actors/settings.hpp"
 #include "cluster/environment.hpp"
 #include "cluster/facade/forwarded.hpp"
@@ -44,16 +45,12 @@ class shard_reader final : public storage::store {
     local_replica replica;
     const actors::clock& time;
     std::shared_ptr<environment> env;
-    std::uint64_t seed = 0;                                                  ///< random
-    std::string node;                                                        ///< this one
-    std::function<std::string()> leader;                                     ///< empty: none is known
-    std::function<void(const std::string& node, std::string message)> send;  ///< what is lost is sent again
-    actors::runtime_settings runtime{};                                      ///< for the limits of queries
-    std::filesystem::path directory;                                         ///< its own: copies wait there until other nodes fetch them
-    std::chrono::milliseconds time_limit{0};                                 ///< of each question
-    std::function<bool()> is_down = [] { return false; };                    ///< as of other_nodes: questions fail with the next tick
-    std::function<bool()> is_restarting = [] { return false; };              ///< meanwhile, no question expires
-    std::chrono::milliseconds restart_time_limit{0};                         ///< how long that may last
+    std::uint64_t seed = 0;                           ///< random
+    actors::request_layer& requests;                  ///< its route must know whether this node has a replica
+    actors::runtime_settings runtime{};               ///< for the limits of queries
+    std::filesystem::path directory;                  ///< its own: copies wait there until other nodes fetch them
+    std::chrono::milliseconds time_limit{0};          ///< of each question
+    std::chrono::milliseconds restart_time_limit{0};  ///< how long a question may wait for the leader's restart
   };
 
   explicit shard_reader(parts p);
@@ -81,9 +78,7 @@ class shard_reader final : public storage::store {
   storage::shortage current_shortage() const noexcept override { return parts_.replica.state.current_shortage(); }
   void reclaim_space() noexcept override {}
 
-  /// Handles a request or response from another node. Throws decode_error.
-  void receive(const std::string& node, std::string_view message);
-  /// Call periodically: expires overdue requests, resends those that may be lost, and removes abandoned copies.
+  /// Call periodically: removes abandoned copies.
   void tick();
   /// Rejects all pending and future requests, and stops the threads.
   void stop();

@@ -15,7 +15,7 @@ constexpr std::chrono::seconds starting_max{2};   // after this, actors get requ
 instant actor_runner::step(command_forwarder& forwarder, const leadership_state& lead, std::uint64_t leadership_version,
                            const std::string& failure, instant now) {
   if (std::exchange(leadership_version_, leadership_version) != leadership_version) {
-    forwarder.set_leader({lead.term, lead.is_here ? std::string() : lead.node, nullptr});
+    forwarder.stop_serving();
     enter(phase::finishing, now);
   }
   if (!failure.empty() && (phase_ == phase::starting || phase_ == phase::serving)) return fail(failure);
@@ -28,7 +28,7 @@ instant actor_runner::step(command_forwarder& forwarder, const leadership_state&
     case phase::starting:  // requests wait for a leader, and would be refused by one whose contexts are starting
       if (since_ > now) since_ = now;
       if (actors_.facade && !actors_.facade->ready() && now - since_ < starting_max) return now + poll_every;
-      forwarder.set_leader({lead.term, lead.node, actors_.facade});
+      if (actors_.facade) forwarder.serve(lead.term, actors_.facade);
       telemetry::log(telemetry::level::info, "this node leads", {{"term", std::to_string(lead.term)}});
       enter(phase::serving, now);
   }
@@ -57,7 +57,7 @@ instant actor_runner::fail(const std::string& why) {
 void actor_runner::end(command_forwarder& forwarder) {
   if (!actors_.facade) return;
   std::exchange(actors_, {}).stop();
-  forwarder.node_ended();
+  forwarder.actors_ended();
 }
 
 }  // namespace crema::cluster

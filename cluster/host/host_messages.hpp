@@ -17,24 +17,21 @@ namespace crema::cluster {
 enum host_channel : std::uint32_t {
   raft_channel,
   raft_with_state_channel,
-  command_channel,
   membership_channel,
-  request_channel,
   bootstrap_channel,
   report_channel,
-  fault_channel,
   reset_channel,
-  shard_message_channel,
-  read_channel,
   metadata_channel,
-  reader_channel,
   relay_channel,
   probe_channel,
   probe_reply_channel,
   fitness_channel,
   repair_channel,
-  watermark_channel,
-  stop_channel
+  // The request layer has three, so that large messages do not delay small ones: see channel_of().
+  request_channel,
+  bulk_request_channel,
+  shard_request_channel,
+  shard_message_channel
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {
@@ -157,13 +154,6 @@ void layout(auto& io, is<shard_metadata> auto& n) {
   io(n.replicas);
 }
 
-/// Asks the leader to record nothing more before a sequence, or is its promise: see actors::journal_gap.
-struct watermark_message {
-  std::uint64_t first = 0;  ///< 0: this is the question
-  std::uint64_t watermark = 0;
-};
-void layout(auto& io, is<watermark_message> auto& m) { io(m.first, m.watermark); }
-
 /// Sent by the leader to a candidate for a leadership transfer.
 struct transfer_probe {
   std::uint64_t term = 0, number = 0;
@@ -180,13 +170,6 @@ void layout(auto& io, is<probe_reply> auto& a) {
   io.fixed64(a.from);
   io(a.term, a.probe, a.accepts);
 }
-
-/// From a leader that stops on purpose and has no successor, to the nodes without a replica. They send it back as their receipt.
-struct stop_notice {
-  std::uint64_t term = 0;
-  bool is_receipt = false;
-};
-void layout(auto& io, is<stop_notice> auto& n) { io(n.term, n.is_receipt); }
 
 /// Any message, on its way through a third node.
 struct relayed_message {

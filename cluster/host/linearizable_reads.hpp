@@ -2,7 +2,7 @@
 // with a lease needs no request (leader_lease).
 //
 // A replica may lag, and a leader may have been replaced without knowing. So a majority confirms the index that a read must see (Raft's
-// ReadIndex), and the read proceeds once that index is applied locally. Lost requests are retried.
+// ReadIndex), and the read proceeds once that index is applied locally. The request layer repeats a lost request.
 //
 // Threads: one at a time. `now` is steady.
 #pragma once
@@ -18,6 +18,7 @@
 
 #include <crema/result.hpp>
 
+#include "actors/network/requests/request_handle.hpp"
 #include "core/base/process/mutex.hpp"
 
 namespace crema::cluster {
@@ -25,21 +26,20 @@ namespace crema::cluster {
 /// Gets nullopt if the read may proceed, else why the state may be stale. Must not block or throw: it may run on the transport thread.
 using read_handler = std::function<void(std::optional<rejection>)>;
 
-/// What a read has left at least, when the restart of its shard's leader ends or is no longer awaited.
-inline constexpr std::chrono::milliseconds answer_after_restart_within{1000};
+/// Requests a read index from the leader. The response goes to answer() with this number, but not before the function has returned.
+using read_index_asker = std::function<actors::request_handle(std::uint64_t number)>;
 
 class linearizable_reads {
  public:
   using time = std::chrono::steady_clock::time_point;
 
-  /// `seed`: random, so that a response to a request from before a restart matches nothing.
-  explicit linearizable_reads(std::uint64_t seed) : number_(seed) {}
+  /// `seed`: random, so that Raft's answer to a question from before a restart matches nothing.
+  linearizable_reads(std::uint64_t seed, read_index_asker ask) : ask_(std::move(ask)), number_(seed) {}
 
   void add(read_handler go, time now) { new_.push_back({std::move(go), now}); }
 
-  /// `ask(number)` requests a read index from the leader, and returns false if there is no leader. `applied`: the local applied index.
-  template <class Ask>
-  void advance(Ask ask, std::uint64_t applied, time now) {
+  /// `applied`: the local applied index.
+  void advance(std::uint64_t applied, time now) {
     std::erase_if(known_, [&](known& k) {
       if (k.index > applied) {
         expire_overdue(k.reads, now, "This node's replica is behind the leader, so its data is stale.");
@@ -50,14 +50,9 @@ class linearizable_reads {
     });
     expire_overdue(new_, now);
     expire_overdue(asked_, now);
-    if (!asked_.empty()) {  // under the same number, as the answer may only be slow; newer reads are for the next question
-      if (now - asked_at_ > resend_interval && ask(number_)) asked_at_ = now;
-      return;
-    }
-    if (new_.empty() || !ask(number_ + 1)) return;
-    ++number_;
-    asked_at_ = now;
+    if (!asked_.empty()) return;  // newer reads are for the next question
     asked_ = std::exchange(new_, {});
+    question_ = asked_.empty() ? actors::request_handle() : ask_(++number_);
   }
   void answer(std::uint64_t number, std::uint64_t index) {
     if (number == number_ && !asked_.empty()) known_.push_back({index, std::exchange(asked_, {})});
@@ -65,12 +60,12 @@ class linearizable_reads {
   /// Call it for as long as a leader is expected back. No read expires until that leader has had a moment to answer.
   void postpone_expiry(time now) {
     for (auto* const some : {&new_, &asked_})
-      for (auto& r : *some) r.since = std::max(r.since, now - wait_max + answer_after_restart_within);
+      for (auto& r : *some) r.since = std::max(r.since, now - wait_max + actors::answer_after_restart_within);
   }
   bool waiting() const noexcept { return !new_.empty() || !asked_.empty() || !known_.empty(); }
 
  private:
-  static constexpr std::chrono::milliseconds resend_interval{200}, wait_max{3000};
+  static constexpr std::chrono::milliseconds wait_max{3000};
   struct read {
     read_handler go;
     time since;
@@ -88,17 +83,19 @@ class linearizable_reads {
     });
   }
 
+  read_index_asker ask_;
   std::vector<read> new_, asked_;
   std::vector<known> known_;
   std::uint64_t number_;
-  time asked_at_;
+  actors::request_handle question_;  // for `asked_`
 };
 
 /// Thread-safe linearizable_reads, so that reads need not wait for the replica's thread. The thread with the reads sends the request, and
 /// the thread that receives the response resumes them. No handler runs under the lock.
 class shared_reads {
  public:
-  explicit shared_reads(std::uint64_t seed) : reads_(seed) {}
+  /// `ask` is called under the lock.
+  shared_reads(std::uint64_t seed, read_index_asker ask) : reads_(seed, std::move(ask)) {}
 
   /// Adds a read to the batch that the next close() ends.
   void gather(read_handler go) {
@@ -124,11 +121,11 @@ class shared_reads {
     const lock_guard lock(mutex_);
     reads_.postpone_expiry(now);
   }
-  /// `ask`: as in linearizable_reads; called under the lock. `applied`: the applied index, or nullopt if unchanged.
-  void advance(auto ask, linearizable_reads::time now, std::optional<std::uint64_t> applied = {}) {
+  /// `applied`: the applied index, or nullopt if unchanged.
+  void advance(linearizable_reads::time now, std::optional<std::uint64_t> applied = {}) {
     unique_lock lock(mutex_);
     applied_ = applied.value_or(applied_);
-    reads_.advance(ask, applied_, now);
+    reads_.advance(applied_, now);
     const auto ended = std::exchange(ended_, {});
     lock.unlock();
     for (const auto& [all, why] : ended)

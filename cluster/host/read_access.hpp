@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <utility>
 
 #include "cluster/facade/state_listeners.hpp"
 #include "cluster/host/linearizable_reads.hpp"
@@ -11,7 +12,7 @@ namespace crema::cluster {
 
 /// What a shard's state machine shares with readers, so that they need not wait for its next step (ADR 138). Thread-safe.
 struct read_access {
-  explicit read_access(std::uint64_t seed) : reads(seed) {}
+  read_access(std::uint64_t seed, read_index_asker ask) : reads(seed, std::move(ask)) {}
 
   /// Whether this node may answer a read without asking anybody. A lease that is used is renewed.
   bool use_lease(std::int64_t now_ms) noexcept {
@@ -26,7 +27,8 @@ struct read_access {
   std::atomic<bool> has_replica{true};
   std::atomic<std::uint64_t> reported_next_sequence{1};  ///< of the journal, for a node without a replica
   std::atomic<std::uint64_t> readable_up_to{0};          ///< no reader of a leader's state has seen an entry behind it
-  std::atomic<std::uint64_t> last_question{0};           ///< that was sent to the leader itself
+  std::atomic<std::uint64_t> question_for_raft{0};       ///< that this node, as the leader, has put to itself; 0: there is none
+  std::atomic<bool> is_advancing{false};                 ///< the machine is about to look at that question, and need not be woken for it
   std::atomic<std::int64_t> lease_until_ms{0};
   std::atomic<bool> is_lease_wanted{false}, is_age_wanted{false};
   state_listeners subscribers;                 ///< are woken when the state advances

@@ -24,14 +24,14 @@ inline constexpr std::chrono::milliseconds tick_interval{50};
 /// How a shard's state machine acts on the rest of the node.
 struct shard_ports {
   routed_transport& peer_connections;
+  const actors::request_endpoint& requests;
   read_access& readers;
   fitness_monitor& fitness;
   storage::commit_order& commits;        ///< of the actors: they come back as proposals
   std::function<void(input::any)> post;  ///< for a later step; called on any thread
   storage::waker wake;                   ///< for a step without an input
   std::function<void(const shard_status&)> publish;
-  std::function<void(const input::message&)> to_facade;  ///< what is not for the machine. Throws decode_error
-  std::function<void()> tick_facade;
+  std::function<void()> tick_facade;                     ///< and the request layer
   std::function<void(const std::string& node)> on_loss;  ///< messages to this node may be lost
   std::function<resource_usage()> usage;
 };

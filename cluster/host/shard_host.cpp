@@ -20,27 +20,42 @@ shard_host::shard_host(host_dependencies parts)
     : parts_(std::move(parts)),
       machine_loop_(env_.make_loop(loop_kind::replica, [this] { return step_machine(); })),
       runner_loop_(env_.make_loop(loop_kind::waiting, [this] { return step_runner(); })),
-      readers_(parts_.seed),
+      readers_(parts_.seed, std::bind_front(&shard_host::ask_for_read_index, this)),
       machine_(parts_, machine_ports()),
-      runner_(runner_ports()) {}
+      runner_(runner_ports()) {
+  const auto transmit = [this](const std::string& node, const actors::request_envelope& e) {
+    return send(node, channel_of(e.header.kind), e.encode());
+  };
+  route_.connect({transmit, &readers_.has_replica});
+  endpoint_.handle<read_index_request>([this](shard_id, const auto& request, const auto& respond) { serve_read_index(request, respond); });
+  endpoint_.handle<stop_notice>([this](shard_id, const stop_notice& notice, const auto& respond) {
+    post(input::leader_stops{notice.term});  // the machine takes it before it learns that the leader's connection has ended
+    respond({});
+  });
+}
+
+shard_host::~shard_host() {
+  stop();
+  route_.connect({});
+}
 
 shard_machine::ports shard_host::machine_ports() {
   const auto tick_facade = [this] {
-    facade_.forwarder->tick();
+    route_.tick();
     facade_.requests->tick();
     facade_.faults->tick();
     if (facade_.reader) facade_.reader->tick();
   };
   return {.peer_connections = peer_connections_,
+          .requests = endpoint_,
           .readers = readers_,
           .fitness = *parts_.fitness,
           .commits = *this,
           .post = lifetime_guard_.guard([this](input::any what) { post(std::move(what)); }),
           .wake = [loop = machine_loop_] { loop->wake(); },
           .publish = [this](const shard_status& s) { publish(s); },
-          .to_facade = [this](const input::message& m) { to_facade(m); },
           .tick_facade = tick_facade,
-          .on_loss = [this](const std::string& node) { facade_.requests->lose(node); },
+          .on_loss = [this](const std::string& node) { route_.lose(node); },
           .usage = [this] { return env_.usage(parts_.replica.directory); }};
 }
 
@@ -97,10 +112,12 @@ void shard_host::stop() {
   runner_loop_->stop();
   machine_loop_->stop();
   lifetime_guard_.close();
+  endpoint_.close();
   is_running_ = leads_alone_ = false;
   if (metrics_ == nullptr) return;
   std::exchange(metrics_, nullptr)->remove_refresh(metrics_refresh_);
-  facade_.forwarder->set_leader({});
+  facade_.forwarder->stop_serving();
+  route_.set_leader({});
   runner_.end(*facade_.forwarder);  // they still run if the machine has failed
   if (facade_.reader) facade_.reader->stop();
 }
@@ -148,13 +165,29 @@ instant shard_host::step_runner() {
 void shard_host::post(input::any what, bool is_urgent) {
   constexpr std::size_t inputs_max = 10'000;  // they pile up while the disk hangs; any message may be lost
   unique_lock lock(mutex_);
-  if (inputs_.size() >= inputs_max && std::holds_alternative<input::message>(what)) return;
+  if (inputs_.size() >= inputs_max &&
+      (std::holds_alternative<input::message>(what) || std::holds_alternative<input::read_index_wanted>(what)))
+    return;
   inputs_.push_back(std::move(what));
   lock.unlock();
   if (is_urgent) machine_loop_->wake();
 }
 
+// Also a leader whose actors do not run answers read index requests, so the route follows Raft. Other requests wait for their handlers.
+void shard_host::update_route(const shard_status& status) {
+  using enum actors::availability;
+  route_.set_availability(status.is_down ? down : status.is_restarting ? restarting : up);
+  const auto& raft = status.view.agreement;
+  const auto& leader = raft.as == role::leader ? parts_.node : status.lead.node;
+  if (status.lead.term == routed_leader_.term && leader == routed_leader_.node) return;
+  routed_leader_ = {status.lead.term, leader};
+  route_.set_leader(routed_leader_);
+  readers_.subscribers.wake();  // a merged stream does not wait for a shard without a leader
+}
+
 void shard_host::publish(const shard_status& status) {
+  const bool was_down = is_down();
+  update_route(status);
   unique_lock lock(mutex_);
   const bool has_advanced = status.view.applied != status_.view.applied,
              has_other_lead = status.leadership_version != status_.leadership_version;
@@ -162,8 +195,6 @@ void shard_host::publish(const shard_status& status) {
   const bool may_have_other_history = has_other_lead || status.revision != status_.revision || (has_advanced && !status.lead.is_here);
   status_.update(status);
   if (may_have_other_history) ++history_revision_;
-  const bool was_down = is_down_.exchange(status.is_down);
-  is_restarting_ = status.is_restarting;
   leads_alone_ = status.lead.is_here && status.view.who.voters.size() == 1 && status.view.who.voters_outgoing.empty();
   lock.unlock();
   if (has_advanced || was_down != status.is_down) readers_.subscribers.wake();
@@ -186,48 +217,35 @@ void shard_host::receive(input::message m) try {
     if (r.to != parts_.node) return (void)peer_connections_.port().send(r.to, relay_channel, std::move(m.bytes));
     m = {r.from, r.channel, std::string(r.payload)};
   }
-  for (const auto bypassing : {command_channel, reader_channel, fault_channel, shard_message_channel, watermark_channel})
-    if (m.channel == bypassing) return to_facade(m);
+  if (m.channel == request_channel || m.channel == bulk_request_channel || m.channel == shard_request_channel)
+    return route_.receive(m.node, actors::request_envelope::decode(m.bytes));
+  if (m.channel == shard_message_channel && parts_.on_shard_message) return parts_.on_shard_message(m.node, m.bytes);
   if (m.channel == fitness_channel) return parts_.fitness->receive(m.node, m.bytes);
-  if (m.channel == read_channel && take_read(m)) return;
   const bool is_urgent = m.channel != report_channel;
   post(std::move(m), is_urgent);
 } catch (const decode_error& e) { log_undecodable(m.node, e); }
 
-// Handles a read index request or response. Returns false if the state machine must handle it, because it needs a majority or shard
-// metadata must be sent first.
-bool shard_host::take_read(const input::message& m) {
-  wire::reader in(m.bytes);
-  const auto question = in.varint();
-  if (!in.done()) {
-    readers_.reads.answer(question, in.varint());
-    advance_reads();
-    return true;
-  }
-  unique_lock lock(mutex_);
-  const bool is_voter = status_.view.is_voter(m.node);
-  lock.unlock();
-  if (!is_voter || !readers_.use_lease(to_ms(env_.now()))) return false;
-  send(m.node, read_channel, encode(question, readers_.readable_up_to.load()));
-  return true;
+actors::request_handle shard_host::ask_for_read_index(std::uint64_t question) {
+  return endpoint_.request(parts_.placement.shard, read_index_request{question}, "a linearizable read",
+                           [this, question](const read_index_response& r) {
+                             readers_.reads.answer(question, r.index);
+                             readers_.reads.advance(env_.now());
+                           });
 }
 
-void shard_host::to_facade(const input::message& m) const {
-  switch (m.channel) {
-    case command_channel: return facade_.forwarder->receive(m.node, m.bytes);
-    case request_channel: return facade_.requests->receive(m.node, m.bytes);
-    case fault_channel: return facade_.faults->receive(m.bytes);
-    case reader_channel:
-      if (facade_.reader) facade_.reader->receive(m.node, m.bytes);
-      return;
-    case shard_message_channel:
-      if (parts_.on_shard_message) parts_.on_shard_message(m.node, m.bytes);
-      return;
-    case watermark_channel:
-      if (parts_.on_watermark_message) parts_.on_watermark_message(m.node, decode<watermark_message>(m.bytes));
-      return;
-    default: throw decode_error("there is no such channel");
+// The state machine must handle the request if it needs a majority, or if shard metadata must be sent first.
+void shard_host::serve_read_index(const read_index_request& request, const actors::responder<read_index_response>& respond) {
+  const auto& node = respond.origin().node;
+  if (!node) {  // under the lock of the reads. They get Raft's answer directly
+    readers_.question_for_raft = request.question;
+    if (!readers_.is_advancing) machine_loop_->wake();
+    return;
   }
+  unique_lock lock(mutex_);
+  const bool is_voter = status_.view.is_voter(*node);
+  lock.unlock();
+  if (is_voter && readers_.use_lease(to_ms(env_.now()))) return respond({readers_.readable_up_to});
+  post(input::read_index_wanted{respond});
 }
 
 std::unique_ptr<subscription> shard_host::subscribe(std::function<void()> wake) {
@@ -243,23 +261,9 @@ void shard_host::await_linearizable(read_handler go) {
   const auto ask = [this] {
     const auto now = env_.now();
     readers_.reads.close(now, to_ms(now));
-    advance_reads();
+    readers_.reads.advance(now);
   };
   process::wake_batch::wake(&readers_, lifetime_guard_.guard(ask));
-}
-
-// Any thread may send a question to another leader for the first time. The machine sends repeats, and asks Raft.
-void shard_host::advance_reads() {
-  const auto ask = [this](std::uint64_t question) {
-    unique_lock lock(mutex_);
-    const auto leader = status_.lead.is_here ? std::string() : status_.lead.node;
-    lock.unlock();
-    if (!leader.empty() && readers_.last_question.exchange(question) != question && send(leader, read_channel, encode(question)))
-      return true;
-    machine_loop_->wake();
-    return false;
-  };
-  readers_.reads.advance(ask, env_.now());
 }
 
 std::int64_t shard_host::lag_ms() noexcept {
@@ -341,7 +345,7 @@ std::uint64_t shard_host::applied() const {
 
 nlohmann::json shard_host::status() const { return show(view()); }
 
-std::vector<condition> shard_host::conditions(const system_declaration& system) const { return conditions_of(view(), system, is_down_); }
+std::vector<condition> shard_host::conditions(const system_declaration& system) const { return conditions_of(view(), system, is_down()); }
 
 std::vector<std::string> shard_host::nodes() const {
   std::vector<std::string> all;

@@ -5,8 +5,8 @@
 //                                                 ▼
 //                                            actor_runner ──▶ the actors, and the command forwarder
 //
-// Reads, commands and messages between shards bypass the state machine, which waits for the disk. The calling thread sends them, and the
-// transport thread receives them (ADR 138). It also receives fitness reports and injected faults.
+// The host drives the shard's route in the request layer. Requests bypass the state machine, which waits for the disk: the calling thread
+// sends them, and the transport thread receives them (ADR 138). That thread also receives fitness reports.
 //
 // A term is a fence: actors belong to one, and commit through commit(), which refuses once it is over.
 //
@@ -37,12 +37,12 @@ inline constexpr std::int64_t unknown_lag_ms = (std::int64_t{1} << 53U) - 1;
 
 struct host_dependencies : host_settings {
   std::shared_ptr<environment> env;
-  transport_factory connect;                 ///< called once
-  std::shared_ptr<fitness_monitor> fitness;  ///< of the node. The host of shard 0 runs it
+  actors::request_layer* requests = nullptr;  ///< of the node
+  transport_factory connect;                  ///< called once
+  std::shared_ptr<fitness_monitor> fitness;   ///< of the node. The host of shard 0 runs it
   std::function<bool()> is_node_ready = [] { return true; };
   /// From another shard's leader, or to it: cluster/facade/forwarded.hpp. Throws decode_error.
   std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
-  std::function<void(const std::string& node, watermark_message)> on_watermark_message = {};
   /// `on_failure`: called on any thread if the actors stop by themselves, also through loss of leadership.
   std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
   /// Called on any thread after a fatal error. It must end the node, because no commit will return.
@@ -51,7 +51,7 @@ struct host_dependencies : host_settings {
 
 class shard_host final : public storage::commit_order, public facade_host {
  public:
-  /// The handlers for messages from other nodes.
+  /// The parts of the facade that need ticks, or follow the actors.
   struct receivers {
     std::shared_ptr<command_forwarder> forwarder;
     std::shared_ptr<node_requests> requests;
@@ -61,7 +61,7 @@ class shard_host final : public storage::commit_order, public facade_host {
 
   /// Opens the replica, or makes it. Throws storage_error, std::invalid_argument, std::runtime_error; so does start().
   explicit shard_host(host_dependencies parts);
-  ~shard_host() override { stop(); }
+  ~shard_host() override;
 
   void start(receivers facade, telemetry::metrics& metrics);
   /// Starts to stop the actors and transfer leadership.
@@ -82,8 +82,9 @@ class shard_host final : public storage::commit_order, public facade_host {
   bool leads() const;
   /// The shard has been bootstrapped, here or on another node.
   bool has_cluster() const;
-  /// As in shard_status. Never together with is_down().
-  bool is_restarting() const noexcept { return is_restarting_; }
+  /// As in shard_status. Never both.
+  bool is_down() const noexcept { return route_.is_down(); }
+  bool is_restarting() const noexcept { return route_.is_restarting(); }
   /// All nodes of the cluster.
   std::vector<std::string> nodes() const;
   /// As in view(), which copies much more.
@@ -106,7 +107,6 @@ class shard_host final : public storage::commit_order, public facade_host {
   std::vector<std::string> reachable() const override { return peer_connections_.reachable(); }
   bool takes_requests() const override;
   bool knows_leader() const override;
-  bool is_down() const noexcept override { return is_down_; }
   /// Without a replica, waits until the shard metadata are that recent.
   void await_linearizable(read_handler go) override;
   /// May return unknown_lag_ms.
@@ -145,14 +145,16 @@ class shard_host final : public storage::commit_order, public facade_host {
   void end_leaving();
   void set_actors_failure(const std::string& why);
   void receive(input::message m);
-  bool take_read(const input::message& m);
-  void to_facade(const input::message& m) const;
-  void advance_reads();
+  void update_route(const shard_status& status);
+  actors::request_handle ask_for_read_index(std::uint64_t question);
+  void serve_read_index(const read_index_request& request, const actors::responder<read_index_response>& respond);
   void show_metrics();
 
   const host_dependencies parts_;
   environment& env_ = *parts_.env;
   fitness_monitor::replica_signs& signs_ = parts_.fitness->signs_of(parts_.placement.shard);
+  actors::shard_route& route_ = parts_.requests->route(parts_.placement.shard);
+  actors::shard_leader routed_leader_;  // as the route has it; belongs to the machine's loop
   receivers facade_;
   telemetry::metrics* metrics_ = nullptr;  // from start() to stop()
   int metrics_refresh_ = 0;
@@ -172,8 +174,8 @@ class shard_host final : public storage::commit_order, public facade_host {
   storage::waker wake_journal_ GUARDED_BY(mutex_);  // of the request in progress
 
   const std::shared_ptr<event_loop> machine_loop_, runner_loop_;  // the log may keep the first one's waker
-  std::atomic<bool> is_down_{false}, is_restarting_{false};
   std::atomic<std::uint64_t> history_revision_{0};
+  actors::request_endpoint endpoint_{*parts_.requests, parts_.placement.shard};
   read_access readers_;
   state_listeners passive_listeners_;
   routed_transport peer_connections_;

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "cluster/facade/cluster_facade.hpp"
+#include "cluster/host/host_requests.hpp"
 #include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/members/membership.hpp"
 
@@ -47,6 +48,14 @@ struct leadership_check {
   std::uint64_t term = 0;
   std::function<void(std::optional<bool>)> done;
 };
+/// Another node asks for a read index that the lease does not cover.
+struct read_index_wanted {
+  actors::responder<read_index_response> respond;
+};
+/// The leader of this term has sent a stop_notice.
+struct leader_stops {
+  std::uint64_t term = 0;
+};
 struct quorum_reply {
   read_handler go;
   std::optional<rejection> why;
@@ -69,7 +78,7 @@ struct leave {
   std::function<void()> done;
 };
 using any = std::variant<message, peer_disconnected, send_failed, snapshot_arrived, snapshot_sent, repair_sent, proposal, leadership_check,
-                         quorum_reply, change, step_down, actors_ended, actors_failed, leave>;
+                         read_index_wanted, leader_stops, quorum_reply, change, step_down, actors_ended, actors_failed, leave>;
 }  // namespace input
 
 }  // namespace crema::cluster

@@ -109,6 +109,8 @@ void shard_machine::take(input::any& what) {
                                   if (!s.has_arrived) balancer_.yield_to_relay_of(shard_.peers.name_of(s.offer.who));
                                 },
                                 [this](input::leadership_check& q) { reads_.check_leadership(std::move(q)); },
+                                [this](input::read_index_wanted& w) { reads_.receive(w.respond); },
+                                [this](input::leader_stops& s) { availability_.expect_restart(s.term); },
                                 [](input::quorum_reply& r) { r.go(r.why); },
                                 [this](input::change& c) { registrar_.change(std::move(c)); },
                                 [this](input::step_down&) {
@@ -136,16 +138,11 @@ void shard_machine::receive(const input::message& m) try {
     case membership_channel: return registrar_.consider(decode<announcement>(m.bytes));
     case report_channel: return directory_.receive(m.node, decode<node_report>(m.bytes));
     case metadata_channel: return directory_.receive(decode<shard_metadata>(m.bytes));
-    case read_channel: return reads_.receive(m.node, decode<std::uint64_t>(m.bytes));
     case reset_channel: return repair_.reset(decode<replica_reset>(m.bytes), permit_.has_actors());
     case repair_channel: return repair_.receive(decode<repair_offer>(m.bytes));
     case probe_channel: return transfers_.receive(decode<transfer_probe>(m.bytes));
     case probe_reply_channel: return transfers_.receive(decode<probe_reply>(m.bytes));
-    case stop_channel: {
-      const auto notice = decode<stop_notice>(m.bytes);
-      return notice.is_receipt ? departure_.confirm(m.node) : availability_.expect_restart(m.node, notice.term);
-    }
-    default: return ports_.to_facade(m);
+    default: throw decode_error("there is no such channel");
   }
 } catch (const decode_error& e) { log_undecodable(m.node, e); }
 
@@ -169,7 +166,7 @@ void shard_machine::tick() {
   shard_.replica->advance();
   const bool has_beaten =
       link_.sent() != sent_before || (is_quiescent && is_due(heartbeat_ticks)) || shard_.replica->who().voters.size() == 1;
-  if (is_due(2)) ports_.tick_facade();
+  if (is_due(actors::shard_route::tick_interval / tick_interval)) ports_.tick_facade();
 
   // Each shard of each node tells every other node. Microservices have many of both.
   const bool is_split = !settings_.placement.microservice.empty() || settings_.placement.is_spare;
@@ -218,7 +215,7 @@ void shard_machine::publish() {
 
 // Whether no part needs a tick before the node's next heartbeat.
 bool shard_machine::may_sleep() const {
-  constexpr std::chrono::seconds awake_after_new_leader{2};  // forwarded requests are repeated by ticks
+  constexpr std::chrono::seconds awake_after_new_leader{2};  // the request layer repeats declined requests with its ticks
   return shard_.now >= permit_.changed_at() + awake_after_new_leader && !founder_.is_searching() && !transfers_.is_probed() &&
          !repair_.has_offer() && !permit_.has_failure() && quiescence_.may_sleep();
 }

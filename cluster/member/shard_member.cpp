@@ -87,19 +87,6 @@ void shard_member::on_shard_message(const std::string& from, std::string_view me
                         [this, from](const actors::batch_receipt& r) { host_.send(from, shard_message_channel, encode(r)); });
 }
 
-void shard_member::ask_for_watermark(std::uint64_t wanted) {
-  if (const auto leader = facade_.forwarder()->leader().node; !leader.empty())
-    host_.send(leader, watermark_channel, encode(watermark_message{0, wanted}));
-}
-
-void shard_member::on_watermark_message(const std::string& from, watermark_message m) {
-  if (m.first != 0) return parts_.on_promise({m.first, m.watermark});
-  if (const auto here = leading().here)
-    here->advance_to(m.watermark, [this, from](actors::journal_gap g) {
-      host_.send(from, watermark_channel, encode(watermark_message{g.first, g.end}));
-    });
-}
-
 // The copy has all changes that were acknowledged before this call.
 void shard_member::back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const backup_request own{std::filesystem::path(wanted.directory) / storage::name_of_shard(parts_.runtime.place.shard)};
@@ -129,6 +116,7 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
 host_dependencies shard_member::host_dependencies_of() {
   host_dependencies h;
   h.env = parts_.env;
+  h.requests = parts_.node.requests;
   h.connect = parts_.connect;
   h.cluster = parts_.cluster.name;
   h.is_standalone = parts_.cluster.is_standalone();
@@ -168,7 +156,6 @@ host_dependencies shard_member::host_dependencies_of() {
   if (const auto owner = microservice_of(system, parts_.runtime.place)) prepare_for_total_loss(h, system.microservices[*owner]);
   h.on_failure = parts_.node.on_failure;
   if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
-  if (parts_.on_promise) h.on_watermark_message = std::bind_front(&shard_member::on_watermark_message, this);
   return h;
 }
 
@@ -191,14 +178,10 @@ shard_reader::parts shard_member::reader_dependencies_of() {
           .time = *parts_.node.time,
           .env = parts_.env,
           .seed = parts_.env->random(),
-          .node = node_name(),
-          .leader = [this] { return facade_.forwarder()->leader().node; },
-          .send = [this](const std::string& node, std::string message) { host_.send(node, reader_channel, std::move(message)); },
+          .requests = *parts_.node.requests,
           .runtime = parts_.runtime,
           .directory = parts_.directory / "lent",
           .time_limit = parts_.cluster.query_time_limit,
-          .is_down = [this] { return host_.is_down(); },
-          .is_restarting = [this] { return host_.is_restarting(); },
           .restart_time_limit = parts_.restart_time_limit};
 }
 
@@ -208,7 +191,6 @@ node_faults::parts shard_member::fault_dependencies_of() {
       .node = parts_.cluster.node,
       .enabled = parts_.runtime.faults_enabled,
       .nodes = [this] { return host_.nodes(); },
-      .send = [this](const std::string& node, std::string message) { host_.send(node, fault_channel, std::move(message)); },
       .inject_connection_fault = [this](const std::string& to, const connection_fault& fault) { host_.inject_connection_fault(to, fault); },
       .pause = std::bind_front(&environment::pause, parts_.env),
       .step_down = [this] { host_.step_down(); },
@@ -225,10 +207,9 @@ facade_dependencies shard_member::facade_dependencies_of() {
           .queries = queries_,
           .time = *parts_.node.time,
           .host = host_,
+          .requests = *parts_.node.requests,
+          .shard = parts_.runtime.place.shard,
           .node = node_name(),
-          .seed = parts_.env->random(),
-          .send = [this](const std::string& node, std::string message) { host_.send(node, command_channel, std::move(message)); },
-          .send_request = [this](const std::string& node, std::string m) { return host_.send(node, request_channel, std::move(m)); },
           .faults = fault_dependencies_of(),
           .backup = std::bind_front(&shard_member::back_up, this),
           .metrics = [this] { return parts_.node.metrics->text(); },

@@ -19,7 +19,6 @@ class shard_member final {
   struct parts : member_dependencies {
     transport_factory connect;
     std::function<void(const actors::batch_receipt&)> on_receipt = {};  ///< of what another shard here has sent to this one
-    std::function<void(actors::journal_gap)> on_promise = {};           ///< by this shard's leader on another node
     timestamp started_at = {};                                          ///< the same for all shards
     std::shared_ptr<faulty_machine> machine = {};
     std::shared_ptr<fitness_monitor> fitness = {};
@@ -46,8 +45,6 @@ class shard_member final {
   shard_reader& reader() noexcept { return *reader_; }
   /// Sends messages to this shard's leader. Lost messages are resent.
   void bring(const actors::message_batch& messages);
-  /// Asks the leader on another node, as shard_levelling::shard has it. The question may be lost.
-  void ask_for_watermark(std::uint64_t wanted);
 
  private:
   member& whole() noexcept { return *parts_.whole; }
@@ -58,7 +55,6 @@ class shard_member final {
   node_faults::parts fault_dependencies_of();
   facade_dependencies facade_dependencies_of();
   void on_shard_message(const std::string& from, std::string_view message);
-  void on_watermark_message(const std::string& from, watermark_message m);
   void back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done);
   running_actors start_actors(storage::store& on, std::function<void(const std::string&)> on_failure);
 

@@ -65,8 +65,9 @@ sharded_member::sharded_member(const member_dependencies& p)
     : env_(p.env),
       directory_(p.directory),
       lock_(created(directory_)),
+      requests_({p.cluster.is_standalone() ? standalone_node_name : p.cluster.node, p.cluster.shards, *p.node.time, env_->random()}),
       intents_([this] { return env_->now(); }, std::bind_front(&environment::make_loop, env_, loop_kind::replica)),
-      levelling_(env_),
+      levelling_(env_, requests_),
       joining_(env_->make_loop(loop_kind::waiting, [this] { return step_joining(); })) {
   const auto& system = *p.node.system;
   const auto shards = p.cluster.shards;
@@ -108,6 +109,7 @@ sharded_member::sharded_member(const member_dependencies& p)
       of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
       of_shard.node.shard_map = shard_map_.get();
     }
+    of_shard.node.requests = &requests_;
     of_shard.node.name = p.cluster.node;
     of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
     of_shard.node.is_shard_down = [this](shard_id other) { return host(other).is_down(); };
@@ -126,10 +128,9 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.on_receipt = [this](const actors::batch_receipt& r) {
       if (const auto node = r.from < shards_.size() ? shards_[r.from].leading().here : nullptr) node->receive_receipt(r);
     };
-    of_shard.on_promise = std::bind_front(&shard_levelling::receive, &levelling_, shard);
     auto& added = shards_.emplace_back(std::move(of_shard));
-    levelling_.add({added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host()),
-                    [&added] { return added.leading().here; }, std::bind_front(&shard_member::ask_for_watermark, &added)});
+    levelling_.add(
+        {added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host()), [&added] { return added.leading().here; }});
     intents_.add({added.facade(), std::bind_front(&shard_reader::fetch_open_entries, &added.reader())});
   }
   if (shards == 1) return;

@@ -39,7 +39,8 @@ class sharded_member final : public member {
   const storage::directory_lock lock_;  // of all shards' directories; its file names this process
   std::shared_ptr<storage::shared_log> log_;
   std::deque<telemetry::metrics> metrics_;  // by shard
-  intent_resolver intents_;                 // before the shards, which answer its reads
+  actors::request_layer requests_;
+  intent_resolver intents_;  // before the shards, which answer its reads
   std::deque<shard_member> shards_;
   std::unique_ptr<storage::shard_map> shard_map_;
   std::unique_ptr<shard_router> router_;  // null if there is one shard: nothing needs to be routed or merged

@@ -7,7 +7,7 @@
 #include <crema/decider.hpp>
 #include "cluster/facade/forwarded.hpp"
 #include "cluster/fitness/fitness_report.hpp"
-#include "cluster/host/host_messages.hpp"
+#include "cluster/host/host_requests.hpp"
 #include "cluster/host/members/membership.hpp"
 #include "cluster/host/repair/state_comparison.hpp"
 #include "cluster/replica.hpp"
@@ -57,24 +57,23 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(replica_reset{7, replica_reset::reason::moved}, "0700000000000000 02");
   check_bytes(node_report{"1", 2, 3, 4, 5, {6, 7}, 9, 8, {"n"}, 1, "z"}, "0131 02 03 04 05 06 0700000000000000 09 08 01 016e 01 017a");
   check_bytes(relayed_message{"a", "b", 2, "c"}, "0161 0162 02 63");
-  check_bytes(watermark_message{1, 300}, "01 ac02");
   check_bytes(transfer_probe{1, 2, 3}, "01 02 03");
   check_bytes(probe_reply{7, 1, 2, true}, "0700000000000000 01 02 01");
-  check_bytes(stop_notice{300, true}, "ac02 01");
+  check_hex(stop_notice{300}.encode(), "ac02");
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 0173 01 ac02 72616674");
   check_bytes(shard_metadata{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
               "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 0173 01 01 03");
   check_hex(encode(actors::message_batch{1, 2, stored_id{3}, {4, 5}, "m", "s"}), "01 01 02 03 04 05 0173 6d");
   check_hex(encode(actors::batch_receipt{1, 2, stored_id{3}, {4, 5}, 6, "s"}), "02 01 02 03 04 05 06 0173");
   const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
-  check_hex(encode(forwarded_response{300, 9, true, {shed, {}, false}}), "02 ac02 09 03 05 0164 0166 e807");
-  const auto pending = encode(forwarded_response{300, 9, false, {{}, {}, false, {0, 3}}});
-  check_hex(pending, "02 ac02 09 10 02 00 03");
-  CHECK(std::get<forwarded_response>(decode_forwarded(pending, {})).answer.pending_shards == std::vector<shard_id>{0, 3});
+  check_hex(forwarded_response{{shed, {}, false}}.encode(), "02 05 0164 0166 e807");
+  const auto pending = forwarded_response{{{}, {}, false, {0, 3}}}.encode();
+  check_hex(pending, "10 02 00 03");
+  CHECK(forwarded_response::decode(pending, {}).answer.pending_shards == std::vector<shard_id>{0, 3});
   const std::vector<child_address> children{{"a", 300}};
-  const auto of_parent = encode(forwarded_response{300, 9, false, {{}, {}, false, {}, children}});
-  check_hex(of_parent, "02 ac02 09 20 01 0161 ac02");
-  CHECK(std::get<forwarded_response>(decode_forwarded(of_parent, {})).answer.children == children);
+  const auto of_parent = forwarded_response{{{}, {}, false, {}, children}}.encode();
+  check_hex(of_parent, "20 01 0161 ac02");
+  CHECK(forwarded_response::decode(of_parent, {}).answer.children == children);
 }
 
 // No declaration lists it.
@@ -86,10 +85,10 @@ struct total {
 
 TEST_CASE("layout: a forwarded response ends with the answer of its rule") {
   const auto answer = nothing().answering(total{3})->answer;
-  const auto bytes = encode(forwarded_response{300, 9, false, {.refused = {}, .resource = {}, .answer = answer}});
-  check_hex(bytes.substr(0, 5), "02 ac02 09 40");
+  const auto bytes = forwarded_response{{.refused = {}, .resource = {}, .answer = answer}}.encode();
+  check_hex(bytes.substr(0, 1), "40");
   CHECK(bytes.ends_with(encode_answer(answer)));
-  CHECK(std::get<forwarded_response>(decode_forwarded(bytes, {})).answer.answer.as<total>()->sum == 3);
+  CHECK(forwarded_response::decode(bytes, {}).answer.answer.as<total>()->sum == 3);
 }
 
 TEST_CASE("layout: a replica's own metadata has the documented bytes") {

@@ -14,7 +14,6 @@ struct fake_host final : facade_host {
   std::vector<std::string> reachable() const override { return {}; }
   bool takes_requests() const override { return true; }
   bool knows_leader() const override { return true; }
-  bool is_down() const noexcept override { return false; }
   void await_linearizable(std::function<void(std::optional<rejection>)>) override {}
   std::int64_t lag_ms() noexcept override { return 0; }
   std::unique_ptr<subscription> subscribe(std::function<void()>) override { return nullptr; }
@@ -38,7 +37,8 @@ TEST_CASE("a node whose store cannot be read tells the history that it knew, and
   const actors::stored_queries queries(system, *store, {});
   const hand_clock time;
   fake_host host;
-  const cluster_facade facade({.system = system, .queries = queries, .time = time, .host = host, .faults = {time}});
+  actors::request_layer layer({"n1", 1, time});
+  const cluster_facade facade({.system = system, .queries = queries, .time = time, .host = host, .requests = layer, .faults = {time}});
   CHECK(facade.history().empty());
 
   host.stored = "first";

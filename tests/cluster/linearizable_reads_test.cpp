@@ -10,24 +10,25 @@ using std::chrono::milliseconds;
 
 namespace {
 
+read_index_asker noting_in(std::vector<std::uint64_t>& asked) {
+  return [&asked](std::uint64_t number) {
+    asked.push_back(number);
+    return actors::request_handle();
+  };
+}
+
 struct reader {
-  linearizable_reads reads{7};
   linearizable_reads::time now{};
   std::vector<std::uint64_t> asked;
   std::vector<std::optional<rejection>> ended;
-  bool somebody_leads = true;
+  linearizable_reads reads{7, noting_in(asked)};
 
   void read() {
     reads.add([this](std::optional<rejection> why) { ended.push_back(std::move(why)); }, now);
   }
   void advance(std::uint64_t applied, milliseconds passed = {}) {
     now += passed;
-    reads.advance(
-        [this](std::uint64_t number) {
-          if (somebody_leads) asked.push_back(number);
-          return somebody_leads;
-        },
-        applied, now);
+    reads.advance(applied, now);
   }
 };
 
@@ -38,7 +39,7 @@ TEST_CASE("current reads: given a node that was started again, when an answer fr
   r.read();
   r.advance(5);
   reader again;
-  again.reads = linearizable_reads(8);
+  again.reads = linearizable_reads(8, noting_in(again.asked));
   again.read();
   again.advance(5);
   again.reads.answer(r.asked.at(0), 5);
@@ -63,12 +64,11 @@ TEST_CASE("current reads: given several, when the leader says how far the state 
 
 TEST_CASE("current reads: a read outlasts its time limit while the leader restarts, and not for long afterwards") {
   reader r;
-  r.somebody_leads = GENERATE(false, true);
   r.read();
   r.advance(5);
   r.now += std::chrono::minutes(1);
   r.reads.postpone_expiry(r.now);
-  r.advance(5, answer_after_restart_within - milliseconds(1));
+  r.advance(5, actors::answer_after_restart_within - milliseconds(1));
   CHECK(r.ended.empty());
   r.advance(5, milliseconds(1));
   REQUIRE(r.ended.size() == 1);
@@ -86,29 +86,20 @@ TEST_CASE("current reads: a read that began after the request is not served by i
   CHECK(r.asked.size() == 2);
 }
 
-TEST_CASE("current reads: given a lost or late response, then the request is resent, and either response counts, but not for newer reads") {
+TEST_CASE("current reads: a repeated response does not serve the next question") {
   reader r;
-  r.read();
-  r.advance(5);
-  r.advance(5, milliseconds(201));
-  r.read();
-  r.advance(5, milliseconds(100));
-  REQUIRE(r.asked.size() == 2);
-  r.reads.answer(r.asked[0], 5);
-  r.advance(5);
+  for (int i = 0; i < 2; ++i) {
+    r.read();
+    r.advance(5);
+    r.reads.answer(r.asked.at(0), 5);
+    r.advance(5);
+  }
   CHECK(r.ended.size() == 1);
-  REQUIRE(r.asked.size() == 3);
-  r.reads.answer(r.asked[1], 5);
-  r.advance(5);
-  CHECK(r.ended.size() == 1);
-  r.reads.answer(r.asked[2], 5);
-  r.advance(5);
-  CHECK(r.ended.size() == 2);
+  CHECK(r.asked.size() == 2);
 }
 
-TEST_CASE("current reads: given no leader, then a read times out with the reason") {
+TEST_CASE("current reads: given no response, then a read times out with the reason") {
   reader r;
-  r.somebody_leads = false;
   r.read();
   r.advance(5, milliseconds(2999));
   CHECK(r.ended.empty());
@@ -137,17 +128,10 @@ struct shared_reader {
   void read() {
     reads.gather([this](const std::optional<rejection>& why) { gone += why ? 0 : 1; });
   }
-  void advance(std::optional<std::uint64_t> applied = {}) {
-    reads.advance(
-        [this](std::uint64_t number) {
-          asked.push_back(number);
-          return true;
-        },
-        {}, applied);
-  }
+  void advance(std::optional<std::uint64_t> applied = {}) { reads.advance({}, applied); }
 
-  shared_reads reads{7};
   std::vector<std::uint64_t> asked;
+  shared_reads reads{7, noting_in(asked)};
   int gone = 0;
 };
 

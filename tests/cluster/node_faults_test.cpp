@@ -6,7 +6,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "tests/support/hand_clock.hpp"
+#include "tests/support/connected_layers.hpp"
 
 namespace crema::cluster::node_faults_test {
 
@@ -15,8 +15,8 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// Nodes n1 to n3, with immediate message delivery.
-struct three_nodes {
+/// Nodes n1 to n3.
+struct three_nodes : tests::connected_layers {
   struct done {
     std::map<std::string, connection_fault> peer_connections;  // the latest fault per peer
     std::vector<milliseconds> pauses;
@@ -25,23 +25,25 @@ struct three_nodes {
 
   three_nodes() {
     for (const std::string name : {"n1", "n2", "n3"}) {
-      node_faults::parts p{time, name, true, [] { return std::vector<std::string>{"n1", "n2", "n3"}; }, {}, {}, {}, {}};
-      p.send = [this](const std::string& to, const std::string& message) { nodes.at(to)->receive(message); };
+      node_faults::parts p{time, name, true, [] { return std::vector<std::string>{"n1", "n2", "n3"}; }, {}, {}, {}};
       p.inject_connection_fault = [this, name](const std::string& to, const connection_fault& f) { did[name].peer_connections[to] = f; };
       p.pause = [this, name](milliseconds d) { did[name].pauses.push_back(d); };
       p.step_down = [this, name] { ++did[name].steps_down; };
       p.kill = [this, name] { killed.push_back(name); };
-      nodes[name] = std::make_unique<node_faults>(std::move(p));
+      nodes[name] = std::make_unique<node_faults>(std::move(p), start(name), 0);
     }
   }
-  node_faults& at(const std::string& name) { return *nodes.at(name); }
+  /// Delivers the messages under way.
+  node_faults& at(const std::string& name) {
+    deliver();
+    return *nodes.at(name);
+  }
   std::string refused(const json& fields) {
     const auto r = at("n1").add(fields);
     REQUIRE_FALSE(r);
     return r.why().field;
   }
 
-  hand_clock time;
   std::map<std::string, std::unique_ptr<node_faults>> nodes;
   std::map<std::string, done> did;
   std::vector<std::string> killed;
@@ -53,6 +55,7 @@ TEST_CASE("node faults: a connection fault is applied by its source node, whiche
   three_nodes t;
   const auto added = t.at("n3").add({{"target", "n1->n2"}, {"kind", "cut"}, {"durationMs", 5000}});
   REQUIRE(added);
+  t.deliver();
   CHECK(t.did["n1"].peer_connections.at("n2").cut);
   CHECK(t.did["n2"].peer_connections.empty());
   for (const auto& [name, node] : t.nodes) CHECK(node->all().size() == 1);
@@ -69,13 +72,16 @@ TEST_CASE("node faults: a connection fault is applied by its source node, whiche
   SECTION("any node ends it, by its id") {
     CHECK(t.at("n2").remove(added->at("id").get<std::uint64_t>() + 1) == 0);
     CHECK(t.at("n2").remove(added->at("id").get<std::uint64_t>()) == 1);
+    t.deliver();
     CHECK_FALSE(t.did["n1"].peer_connections.at("n2").cut);
     CHECK(t.at("n3").all().empty());
   }
   SECTION("or all of them") {
     REQUIRE(t.at("n1").add({{"target", "n2->n3"}, {"kind", "drop"}, {"rate", 0.5}, {"durationMs", 5000}}));
+    t.deliver();
     CHECK(t.did["n2"].peer_connections.at("n3").lost == 0.5);
     CHECK(t.at("n3").remove({}) == 2);
+    t.deliver();
     CHECK(t.did["n2"].peer_connections.at("n3").lost == 0);
   }
 }
@@ -83,9 +89,11 @@ TEST_CASE("node faults: a connection fault is applied by its source node, whiche
 TEST_CASE("node faults: a node pauses itself, and the leader steps down") {
   three_nodes t;
   REQUIRE(t.at("n1").add({{"target", "node/n2"}, {"kind", "pause"}, {"durationMs", 3000}}));
+  t.deliver();
   CHECK(t.did["n2"].pauses == std::vector{milliseconds(3000)});
   CHECK(t.did["n1"].pauses.empty());
   REQUIRE(t.at("n1").add({{"target", "shard"}, {"kind", "step-down"}}));
+  t.deliver();
   for (const auto& [name, node] : t.nodes) CHECK(t.did[name].steps_down == 1);  // the host knows whether it leads
 }
 
@@ -125,6 +133,7 @@ TEST_CASE("a kill strikes the node that is asked, or the one that is named") {
   three_nodes t;
   REQUIRE(t.at("n3").add({{"target", "node"}, {"kind", "kill"}}));
   REQUIRE(t.at("n1").add({{"target", "node/n2"}, {"kind", "kill"}}));
+  t.deliver();
   CHECK(t.killed == std::vector<std::string>{"n3", "n2"});
 }
 
@@ -132,7 +141,7 @@ TEST_CASE("node faults: a zombie fault affects one node, and all nodes list it w
   three_nodes t;
   REQUIRE(t.at("n3").add({{"target", "node"}, {"kind", "zombie"}}));
   for (int second = 0; second < 10; ++second) {
-    t.time.ms += 1000;
+    t.pass(1000);
     t.at("n3").tick();
     REQUIRE(t.at("n1").all().size() == 1);
   }
@@ -141,6 +150,7 @@ TEST_CASE("node faults: a zombie fault affects one node, and all nodes list it w
   SECTION("another node removes it") {
     CHECK(t.at("n2").remove({}) == 1);
     CHECK_FALSE(t.at("n3").is_zombie());
+    t.pass(1000);  // nor is it announced again
   }
   SECTION("its process ends") { t.time.ms += 3000; }
   CHECK(t.at("n1").all().empty());

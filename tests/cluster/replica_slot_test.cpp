@@ -34,7 +34,7 @@ struct node : testing::scratch_disk {
     settings.is_standalone = is_standalone;
     settings.join = join;
     settings.seed = seed += 100;
-    read_access readers(1);
+    read_access readers(1, {});
     replica_slot slot(settings, parts, readers);
     act(slot);
   }

@@ -48,14 +48,20 @@ std::string incompressible(std::size_t bytes) {
   return text;
 }
 
+/// As another node's request layer sends it.
+template <class Request>
+std::string envelope_of(const Request& r) {
+  return actors::request_envelope{.header = {.kind = Request::kind, .number = 1}, .payload = r.encode()}.encode();
+}
+
 struct hosted_node {
   hosted_node(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
               const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks, std::uint32_t replicas,
               const std::function<host_dependencies(host_dependencies)>& adjust = std::identity())
-      : host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas))) {
-    const auto forwarder = std::make_shared<command_forwarder>(no_system, time, seed, [](const std::string&, const std::string&) {});
-    const auto requests = std::make_shared<node_requests>(node_requests::parts{time, seed, name, [] { return std::string(); }, {}, {}});
-    host.start({forwarder, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false})}, metrics);
+      : layer({name, 1, real_time, seed}), host(adjust(parts(name, address, join, seed, directory, actors, election_ticks, replicas))) {
+    const auto forwarder = std::make_shared<command_forwarder>(no_system, real_time, layer, 0);
+    const auto requests = std::make_shared<node_requests>(node_requests::parts{layer, 0, [] { return std::string(); }});
+    host.start({forwarder, requests, std::make_shared<node_faults>(node_faults::parts{time, name, false}, layer, 0)}, metrics);
   }
   host_dependencies parts(const std::string& name, const std::string& address, const std::vector<std::string>& join, std::uint64_t seed,
                           const std::filesystem::path& directory, const running_actors& actors, std::uint32_t election_ticks,
@@ -63,6 +69,7 @@ struct hosted_node {
     host_dependencies p;
     auto peer_connections = in_plain_text();
     p.listen = peer_connections.listen = address;
+    p.requests = &layer;
     p.env = make_system_environment();
     const local_peer self{"ours", "cafeteria", name, directory / "arriving"};
     p.connect = [peer_connections, self](transport_events events, auto&&... rest) {
@@ -101,6 +108,8 @@ struct hosted_node {
 
   const std::shared_ptr<storage::fault_plan> disk = std::make_shared<storage::fault_plan>();
   hand_clock time;
+  const actors::system_clock real_time{};
+  actors::request_layer layer;
   telemetry::metrics metrics;
   shard_host host;
 };
@@ -621,16 +630,13 @@ TEST_CASE("a former leader that is far behind installs a new state only after it
 TEST_CASE("a leader that is asked for a read index while it applies an entry tells that entry, as its own readers see it already") {
   std::optional<std::uint64_t> sent, told;  // by the replica's thread
   lone_leader n1({.send = [&sent](std::uint32_t channel, const std::string& message) {
-    if (channel != read_channel) return;
-    wire::reader in(message);
-    (void)in.varint();  // the request
-    sent = in.varint();
+    if (channel == request_channel) sent = read_index_response::decode(actors::request_envelope::decode(message).payload).index;
   }});
   auto& host = n1.node.host;
   // Any voter may send the request, and n1 is the only voter. Without a lease, the response is delayed.
   const auto ask_during_flush = [&] {
     sent.reset();
-    n1.events.message("n1", read_channel, encode(std::uint64_t{1}));
+    n1.events.message("n1", request_channel, envelope_of(read_index_request{1}));
     if (!told) told = sent;
     return storage::commit_fault{};
   };
@@ -677,7 +683,7 @@ TEST_CASE("a restart is awaited until the new leader can be reached, and a later
     events.unreachable("n2");
   };
   hear_of_leader();
-  events.message("n2", stop_channel, encode(stop_notice{leader.term}));
+  events.message("n2", request_channel, envelope_of(stop_notice{leader.term}));
   disconnect();
   REQUIRE(eventually([&] { return host.is_restarting(); }));
 

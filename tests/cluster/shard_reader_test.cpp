@@ -42,6 +42,7 @@ struct three_readers {
     std::unique_ptr<storage::store> state = std::make_unique<watched_store>();
     std::atomic<bool> has_replica{true};
     std::function<void()> before_reading = [] {};
+    std::optional<actors::request_layer> layer;
     std::unique_ptr<shard_reader> reader;
   };
 
@@ -55,31 +56,28 @@ struct three_readers {
       n.before_reading();
       go(std::nullopt);
     };
-    const auto send = [this, name](const std::string& to, const std::string& message) {
+    const auto send = [this, name](const std::string& to, const actors::request_envelope& e) {
       if (holds)
-        under_way.emplace_back([=, this] { nodes.at(to).reader->receive(name, message); });
+        under_way.emplace_back([=, this] { route(to).receive(name, e); });
       else if (!loses)
-        nodes.at(to).reader->receive(name, message);
+        route(to).receive(name, e);
+      return true;
     };
+    n.reader.reset();
+    n.layer.emplace(actors::request_layer::parts{name, 1, time, ++starts}).route(0).connect({send, &n.has_replica});
+    route(name).set_leader({++term, "leader"});
     actors::runtime_settings runtime{.sort_rows_max = 10};
     runtime.place = {0, 2};
-    n.reader = std::make_unique<shard_reader>(shard_reader::parts{{system, *n.state, [&n] { return n.has_replica.load(); }, await},
-                                                                  time,
-                                                                  make_system_environment(),
-                                                                  1,
-                                                                  name,
-                                                                  [this] { return leader; },
-                                                                  send,
-                                                                  runtime,
-                                                                  directory.path / name,
-                                                                  time_limit,
-                                                                  [this] { return is_down; },
-                                                                  [this] { return is_restarting; }});
+    const local_replica replica{system, *n.state, [&n] { return n.has_replica.load(); }, await};
+    n.reader = std::make_unique<shard_reader>(
+        shard_reader::parts{replica, time, make_system_environment(), 1, *n.layer, runtime, directory.path / name, time_limit});
   }
   ~three_readers() {
     for (auto& [name, n] : nodes) n.reader->stop();
   }
 
+  actors::shard_route& route(const std::string& of) { return nodes.at(of).layer->route(0); }
+  void elect(const std::string& leader) { route("asker").set_leader({++term, leader}); }
   shard_reader& asker() { return *nodes["asker"].reader; }
   void put(const std::string& at, table t, const std::string& key, const std::string& value) {
     const auto tx = nodes[at].state->write();
@@ -105,14 +103,14 @@ struct three_readers {
   }
   void pass(std::int64_t ms) {
     time.ms += ms;
-    asker().tick();
+    route("asker").tick();
   }
 
   system_declaration system = fake::make_system();
   const tests::temporary_directory directory;
   hand_clock time;
-  std::string leader = "leader";
-  bool loses = false, holds = false, is_down = false, is_restarting = false;
+  std::uint64_t term = 0, starts = 0;
+  bool loses = false, holds = false;
   std::vector<std::function<void()>> under_way;  // each delivers one held message
   std::map<std::string, node> nodes;
 };
@@ -168,24 +166,6 @@ TEST_CASE("shard reader: a row says whether it has an intent, and the open recor
   CHECK(sequences({.verdicts_from = 21}, chain) == list{21});
 }
 
-TEST_CASE("shard reader: a lost request is resent, immediately if there is a new leader") {
-  three_readers t;
-  t.put_cup("other", 1, 5);
-  t.loses = true;
-  const auto first = t.fetch(1);
-  t.loses = false;
-  t.pass(999);
-  CHECK(*first == "waits");
-  t.pass(1);
-  CHECK(*first == "none");
-
-  t.leader = "";
-  const auto second = t.fetch(1);
-  t.leader = "other";
-  t.pass(1);
-  CHECK(*second == "cup 1");
-}
-
 TEST_CASE("shard reader: row requests wait for the previous response, and are then sent as a batch") {
   three_readers t;
   t.put_cup("leader", 3, 5);
@@ -200,18 +180,6 @@ TEST_CASE("shard reader: row requests wait for the previous response, and are th
   t.deliver();
   CHECK(*second == "none");
   CHECK(*third == "cup 3");
-}
-
-TEST_CASE("shard reader: a question that is lost holds up others until the next tick only") {
-  three_readers t;
-  t.loses = true;
-  const auto lost = t.fetch(1);
-  t.loses = false;
-  const auto held = t.fetch(2);
-  t.pass(100);
-  CHECK(*held == "none");
-  CHECK(*t.fetch(3) == "none");
-  CHECK(*lost == "waits");
 }
 
 TEST_CASE("shard reader: a thread that keeps its wake-ups lets go of them before it waits for an answer") {
@@ -229,14 +197,14 @@ TEST_CASE("shard reader: a thread that keeps its wake-ups lets go of them before
 TEST_CASE("shard reader: a request succeeds until just before its time limit, and fails at the limit") {
   three_readers t;
   t.put_cup("leader", 1, 5);
-  t.leader = "";
+  t.elect("");
   const auto earlier = t.fetch(1);
   t.pass(1);
   const auto later = t.fetch(1);
   t.pass(time_limit.count() - 2);
   CHECK(*earlier == "waits");
-  t.leader = "leader";
   t.pass(1);
+  t.elect("leader");
   CHECK(*earlier == "overloaded");
   CHECK(*later == "cup 1");
 }
@@ -247,19 +215,7 @@ TEST_CASE("shard reader: a request in flight fails as soon as the microservice i
   const auto asked = t.fetch(1);
   t.pass(1);
   CHECK(*asked == "waits");
-  t.is_down = true;
-  t.pass(1);
-  CHECK(*asked == "overloaded");
-}
-
-TEST_CASE("shard reader: a request outlasts its time limit while the leader restarts, and not for long afterwards") {
-  three_readers t;
-  t.loses = t.is_restarting = true;
-  const auto asked = t.fetch(1);
-  t.pass(60'000);
-  t.is_restarting = false;
-  t.pass(999);
-  CHECK(*asked == "waits");
+  t.route("asker").set_availability(actors::availability::down);
   t.pass(1);
   CHECK(*asked == "overloaded");
 }
@@ -270,7 +226,7 @@ TEST_CASE("shard reader: a node whose replica is removed during a request does n
   t.nodes["leader"].before_reading = [&] { t.nodes["leader"].has_replica = false; };
   const auto told = t.fetch(1);
   CHECK(*told == "waits");
-  t.leader = "other";
+  t.elect("other");
   t.pass(1);
   CHECK(*told == "cup 1");
 }

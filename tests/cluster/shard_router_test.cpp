@@ -52,7 +52,8 @@ struct failing_shard : fake::facade {
 
   bool has_leader = true;
   hand_clock time;
-  mutable node_requests requests{{time, 1, "n1", [this] { return std::string(has_leader ? "n2" : ""); }, {}, {}}};
+  actors::request_layer layer{{"n1", 1, time}};
+  mutable node_requests requests{{layer, 0, [this] { return std::string(has_leader ? "n2" : ""); }}};
 };
 
 struct three_that_fail {
@@ -159,7 +160,8 @@ TEST_CASE("shard router: a shard without a majority is named or left out, and is
       go(rejection::overloaded("No majority."));
     }
     hand_clock time;
-    mutable node_requests requests{{time, 1, "n1", [] { return std::string(); }, {}, {}}};
+    actors::request_layer layer{{"n1", 1, time}};
+    mutable node_requests requests{{layer, 0, [] { return std::string(); }}};
   } down;
   three t;
   const std::size_t shard = GENERATE(0U, 2U);

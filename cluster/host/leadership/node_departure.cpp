@@ -54,21 +54,18 @@ bool node_departure::announce_stop() {
   constexpr std::chrono::seconds receipts_within{1};
   const auto raft = shard_.raft();
   if (raft.as != role::leader) return true;
-  if (!stop_notices_) {
-    stop_notices_ = {{}, shard_.now + receipts_within, shard_.now};
-    for (const auto& [name, row] : shard_.view().nodes)
-      if (!has(shard_.replica->who().voters, row.replica)) stop_notices_->nodes.insert(name);
+  if (open_notices_) return *open_notices_ == 0;
+  open_notices_ = std::make_shared<std::atomic<int>>(0);
+  const auto end = [open = open_notices_, wake = shard_.ports.wake](const actors::call_result<empty_response>&) {
+    if (--*open == 0) wake();
+  };
+  for (const auto& [name, row] : shard_.view().nodes) {
+    if (has(shard_.replica->who().voters, row.replica)) continue;
+    ++*open_notices_;
+    shard_.ports.requests.call(actors::destination::on_node(shard_.settings.placement.shard, name), stop_notice{raft.term},
+                               {.time_limit = receipts_within}, end);
   }
-  auto& [nodes, given_up_at, resent_at] = *stop_notices_;
-  if (shard_.now >= resent_at) {
-    resent_at = shard_.now + tick_interval;
-    std::erase_if(nodes, [&](const std::string& node) { return !shard_.send(node, stop_channel, encode(stop_notice{raft.term})); });
-  }
-  return nodes.empty() || shard_.now >= given_up_at;
-}
-
-void node_departure::confirm(const std::string& node) {
-  if (stop_notices_) stop_notices_->nodes.erase(node);
+  return *open_notices_ == 0;
 }
 
 }  // namespace crema::cluster

@@ -5,10 +5,9 @@
 // A leader that finds no successor tells the nodes that have no replica, so that they wait for its restart (shard_availability).
 #pragma once
 
+#include <atomic>
 #include <functional>
-#include <optional>
-#include <set>
-#include <string>
+#include <memory>
 
 #include "cluster/host/leadership/transfer_coordinator.hpp"
 #include "cluster/host/members/node_announcer.hpp"
@@ -27,15 +26,8 @@ class node_departure {
   bool is_leaving_cluster() const;
   /// Call it in each step once has_begun(), and the actors have ended. Returns true if it needs another step at once.
   bool advance(bool knows_cluster);
-  /// The node has confirmed this leader's stop notice.
-  void confirm(const std::string& node);
 
  private:
-  struct unconfirmed_notices {
-    std::set<std::string> nodes;
-    instant given_up_at, resent_at;
-  };
-
   bool has_left_cluster() const;
   bool announce_stop();
 
@@ -46,7 +38,7 @@ class node_departure {
   std::function<void()> on_left_;
   instant stopping_since_;
   bool has_retried_leaving_ = false, has_announced_departure_ = false;
-  std::optional<unconfirmed_notices> stop_notices_;
+  std::shared_ptr<std::atomic<int>> open_notices_;  // null: none was sent
 };
 
 }  // namespace crema::cluster

@@ -20,10 +20,9 @@ void shard_availability::hear_of_leader() {
   if (shard_.status().is_down && !shard_.awaits_handover()) shard_.revise().is_down = false;
 }
 
-void shard_availability::expect_restart(const std::string& leader, std::uint64_t term) {
+void shard_availability::expect_restart(std::uint64_t term) {
   if (!leaders_stop_ || leaders_stop_->term < term) leaders_stop_ = {term, shard_.now + shard_.settings.restart_time_limit};
   update();
-  shard_.send(leader, stop_channel, encode(stop_notice{term, true}));
 }
 
 // A node that has never heard from the shard gives its nodes a moment to answer.

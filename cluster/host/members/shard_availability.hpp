@@ -21,8 +21,8 @@ class shard_availability {
   void update();
   /// The leader's metadata have arrived.
   void hear_of_leader();
-  /// The leader stops on purpose. Sends the receipt.
-  void expect_restart(const std::string& leader, std::uint64_t term);
+  /// The leader stops on purpose.
+  void expect_restart(std::uint64_t term);
   /// Sets the status's `takes_requests`. Call it before the status is published. `is_forming`: as in shard_founder.
   void update_readiness(bool is_forming);
 

@@ -7,25 +7,23 @@
 
 namespace crema::cluster {
 
-// A leader with a lease answers by itself. Where it does not, the second time Raft is asked.
 bool read_coordinator::advance() {
   auto& readers = shard_.readers;
   const auto& replica = shard_.replica;
-  bool has_asked_raft = false;
-  const auto ask = [&](std::uint64_t question) {
-    const auto& leader = shard_.leader_name();
-    if (!leader.empty() && (readers.last_question.exchange(question) != question || !readers.has_replica))
-      return shard_.send(leader, read_channel, encode(question));
-    lease_.asked(question, shard_.raft().term, to_ms(shard_.now));
-    has_asked_raft = true;
-    return replica->agreement().read_index(question);
-  };
   const auto& metadata = replica.leader_metadata();
   const auto readable = readers.has_replica || (replica->is_damaged() && !metadata) ? replica->applied() : metadata ? metadata->applied : 0;
   readers.reads.close(shard_.now, to_ms(shard_.now));
   if (shard_.status().is_restarting) readers.reads.postpone_expiry(shard_.now);
-  readers.reads.advance(ask, shard_.now, readable);
-  return has_asked_raft;
+  readers.is_advancing = true;
+  readers.reads.advance(shard_.now, readable);
+  readers.is_advancing = false;
+  const auto question = readers.question_for_raft.exchange(0);
+  if (question == 0 || shard_.raft().as != role::leader) return false;  // the request goes on to the next leader
+  lease_.asked(question, shard_.raft().term, to_ms(shard_.now));
+  // A new leader takes no question before it has committed in its term. The next step tries again, unless there is a later question.
+  if (auto none = std::uint64_t{0}; !replica->agreement().read_index(question))
+    readers.question_for_raft.compare_exchange_strong(none, question);
+  return true;
 }
 
 void read_coordinator::answer(const read_state& s) {
@@ -34,13 +32,13 @@ void read_coordinator::answer(const read_state& s) {
   shard_.readers.reads.answer(s.read, s.index);
 }
 
-void read_coordinator::receive(const std::string& node, std::uint64_t question) {
-  const auto reply = [this, node, question](const std::optional<rejection>& why) {
-    if (why || !shard_.replica->is_ready_to_lead()) return;  // a replica that has begun anew meanwhile would tell index 0
-    if (!shard_.view().is_voter(node)) metadata_.send_to(node);
-    shard_.send(node, read_channel, encode(question, shard_.replica->applied()));
+void read_coordinator::receive(const actors::responder<read_index_response>& respond) {
+  const auto reply = [this, respond](const std::optional<rejection>& why) {
+    if (why || !shard_.replica->is_ready_to_lead()) return respond.decline();  // a replica that has begun anew meanwhile would tell index 0
+    if (const auto& node = *respond.origin().node; !shard_.view().is_voter(node)) metadata_.send_to(node);
+    respond({shard_.replica->applied()});
   };
-  if (!shard_.replica->is_ready_to_lead()) return;  // it will ask again
+  if (!shard_.replica->is_ready_to_lead()) return respond.decline();
   shard_.readers.is_lease_wanted = true;
   if (!shard_.readers.use_lease(to_ms(shard_.now))) return ask_majority(reply);
   assert_that(shard_.status().lead.is_here, "only a leader that runs the actors answers from its lease");

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "cluster/host/reads/leader_lease.hpp"
 #include "cluster/host/replication/metadata_publisher.hpp"
@@ -19,7 +18,7 @@ class read_coordinator {
   /// Raft has found a read index.
   void answer(const read_state& s);
   /// Another node asks for a read index.
-  void receive(const std::string& node, std::uint64_t question);
+  void receive(const actors::responder<read_index_response>& respond);
   /// Calls `go` in a later step, once a majority has confirmed the leader.
   void ask_majority(read_handler go);
   /// Answers in a later step.

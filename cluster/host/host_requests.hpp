@@ -1,0 +1,49 @@
+// The requests between the hosts of a shard. They travel through the request layer. FROZEN: docs/formats/peer-protocol.md.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "actors/network/requests/request_envelope.hpp"
+#include "cluster/facade/forwarded.hpp"
+#include "cluster/host/host_messages.hpp"
+
+namespace crema::cluster {
+
+struct read_index_response {
+  std::uint64_t index = 0;  ///< covers all changes that were acknowledged before the request
+
+  std::string encode() const { return cluster::encode(index); }
+  static read_index_response decode(std::string_view bytes) { return {cluster::decode<std::uint64_t>(bytes)}; }
+};
+
+struct read_index_request {
+  static constexpr auto kind = actors::message_kind::read_index;
+  using response = read_index_response;
+
+  std::uint64_t question = 0;  ///< as in linearizable_reads. A leader that asks itself passes it on to Raft
+
+  std::string encode() const { return cluster::encode(question); }
+  static read_index_request decode(std::string_view bytes) { return {cluster::decode<std::uint64_t>(bytes)}; }
+};
+
+/// From a leader that stops on purpose and has no successor, to the nodes without a replica (docs/adr/0156).
+struct stop_notice {
+  static constexpr auto kind = actors::message_kind::stop_notice;
+  using response = empty_response;
+
+  std::uint64_t term = 0;
+
+  std::string encode() const { return cluster::encode(term); }
+  static stop_notice decode(std::string_view bytes) { return {cluster::decode<std::uint64_t>(bytes)}; }
+};
+
+/// The channel for a request of this kind, and for its replies.
+constexpr host_channel channel_of(actors::message_kind kind) noexcept {
+  using enum actors::message_kind;
+  if (kind >= deliver_messages) return shard_request_channel;
+  return kind == shard_query || kind == operator_read || kind == operator_change ? bulk_request_channel : request_channel;
+}
+
+}  // namespace crema::cluster
