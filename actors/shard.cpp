@@ -327,7 +327,7 @@ void shard::ask(command_request r, response_handler on_answer) {
     if (auto before = stored_response(key))
       return shared_->transactions.answer_after_verdict(before->sequence, r.time_limit, std::move(before->response), std::move(on_answer));
   }
-  if (auto why = overload()) return on_answer({std::move(*why), {}, false});
+  if (auto why = refusal_of_request()) return on_answer({std::move(*why), {}, false});
   if (const auto names = shared_->directory.names_being_erased.get(); names && has_personal_text(r.command, *names))
     return on_answer({rejection::overloaded("The data of a person in this request are being erased; try again."), {}, false});
   const bool creates = !r.id;
@@ -403,7 +403,7 @@ void shard::store_fact(command_request request, response_handler on_answer) {
   const auto pending = std::make_shared<pending_operation>([tell = std::move(on_answer)](std::optional<rejection> why) {
     tell({std::move(why), {}, false});
   });
-  if (auto why = overload()) return pending->answer(std::move(why));
+  if (auto why = refusal_of_request()) return pending->answer(std::move(why));
   const auto& context = system().contexts[request.context];
   const auto r = shared_->records.new_record({context.index, 0, {}});
   storage::stored_message m;
@@ -460,24 +460,9 @@ std::optional<shard::stored_answer> shard::stored_response(const idempotency_key
       {rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false}};
 }
 
-std::optional<rejection> shard::overload() const {
+std::optional<rejection> shard::refusal_of_request() const {
   if (!runs()) return rejection::stopped("The node is stopping.");
-  if (const auto& partners = shared_->partners; partners && !partners->serves()) {
-    const auto awaited = partners->awaited_names();
-    return rejection::stopped(
-        capitalized(describe_shard(system(), settings_.place)) + " has lost data, and " +
-        (partners->is_recovering() && !awaited.empty() ? "its recovery waits for " + awaited.front() + "." : "is not recovered yet."));
-  }
-  if (shared_->requests.in_flight.load() >= static_cast<std::int64_t>(settings_.in_flight_max))
-    return rejection::overloaded("Too many requests are being handled (runtime.inFlightMax).");
-  if (journal_->depth() >= settings_.journal_queue_max)
-    return rejection::overloaded("The disk cannot keep up with writes (journal.queueMax).");
-  switch (given_.store->current_shortage()) {
-    case storage::shortage::none: break;
-    case storage::shortage::disk: return rejection::overloaded("The disk is full (data.reserveBytes).");
-    case storage::shortage::limit: return rejection::overloaded("The data file is near its size limit (data.mapBytesMax).");
-  }
-  return std::nullopt;
+  return shared_->admission.refusal(change_source::client);
 }
 
 void shard::submit(delivery_ptr d, milliseconds time_limit, response_handler on_answer) {
@@ -714,7 +699,7 @@ void shard::forget(const std::vector<std::string>& subjects, bool is_dry_run, er
   if (!asked) return done(asked.why());
   const auto running = answers_.enter();
   if (!running) return done(rejection::stopped("The node is stopping."));
-  if (const auto why = overload()) return done(*why);
+  if (const auto why = refusal_of_request()) return done(*why);
   asked->id = settings_.random_token().substr(0, 16);
   asked->is_dry_run = is_dry_run;
   asked->secret = settings_.random_token();
@@ -813,7 +798,7 @@ void shard::replay_request(std::uint64_t id, const storage::dead_letter& letter,
     for (const auto& also : keys_->leave(key)) also(a);
     done(std::move(a.refused));
   };
-  if (auto why = overload()) return answer_all({std::move(*why), {}, false});
+  if (auto why = refusal_of_request()) return answer_all({std::move(*why), {}, false});
   auto d = std::make_shared<delivery>(shared_->dispatcher,
                                       delivery::request{letter.creates, letter.expected_version, {}, key, letter.owners, id});
   d->to = letter.message.to;

@@ -160,7 +160,7 @@ class shard final : public shard_facade {
     std::uint64_t sequence = 0;  ///< of its record
   };
   std::optional<stored_answer> stored_response(const idempotency_key& key) const;
-  std::optional<rejection> overload() const;
+  std::optional<rejection> refusal_of_request() const;
   bool has_aggregate(const storage::address& a) const;
   std::vector<telemetry::duty> duties() const;
   bool redirect(storage::stored_message& m) const;

@@ -18,6 +18,7 @@ namespace crema::actors {
 
 namespace {
 
+constexpr milliseconds ask_admission_again_after{500};
 constexpr std::size_t merged_records_per_write = 2000;
 constexpr std::size_t buffered_records_min = 1000;  // of one shard: below this, more are fetched
 constexpr milliseconds ask_sources_every{500};      // a shard that has not answered by the next time is silent
@@ -134,6 +135,7 @@ class global_projector : public base_actor {
         if (!storage::reads_shard(shared_.system, view_, {from, shards})) rows_->sources().ignore(from);
     }
     publish_status();
+    if (shared_.admission.refusal(change_source::other_shard)) return pause(ask_admission_again_after);
     const auto released = rows_->sources().take(merged_records_per_write);
     for (const auto& r : released) apply(r);
     fetch_as_needed();

@@ -12,6 +12,7 @@
 #include "actors/faults/faults.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
+#include "actors/messaging/admission_policy.hpp"
 #include "actors/network/message_batch.hpp"
 #include "actors/network/unreadable_input.hpp"
 #include "core/base/process/synchronized.hpp"
@@ -36,6 +37,7 @@ struct global_projector_dependencies : shard_dependencies {
   const type_catalog& types_to_follow;
   unreadable_input& unreadable;
   telemetry::duty_progress& duties;
+  const admission_policy& admission;
 };
 
 /// `parent` monitors it.

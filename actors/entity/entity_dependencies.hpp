@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/faults/faults.hpp"
+#include "actors/messaging/admission_policy.hpp"
 #include "actors/transactions/steps/step_dependencies.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
@@ -12,6 +13,7 @@ struct entity_dependencies : step_dependencies {
   fault_registry& faults;
   random_source& random;
   transaction_manager& transactions;
+  const admission_policy& admission;
 };
 
 }  // namespace crema::actors

@@ -52,7 +52,11 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
   if (key) head->answer = encode_answer(o.answer);
   auto effects = steps().effects_of(*head, o);
   auto step = steps().prepare(std::move(head), state_, std::move(o.events), std::move(next), std::move(effects));
-  if (auto why = checks().no_capacity(*d, step.request.record->messages)) {
+  // A transaction that began in this shard was admitted then. Any other is admitted step by step, so that its reads are not refused.
+  const bool needs_admission = is_asked && of->id.shard != shared_.settings.place.shard;
+  auto why = needs_admission ? shared_.admission.refusal(change_source::other_shard) : std::nullopt;
+  if (!why) why = checks().no_capacity(*d, step.request.record->messages);
+  if (why) {
     record_handled(*d, true, name_of(why->kind));
     refuse(d, std::move(*why));
     return progress::done;

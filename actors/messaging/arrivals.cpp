@@ -31,7 +31,7 @@ class arrivals : public base_actor {
     shared_.journal.after_durable(this, predecessor_is_on_disk{});
     return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
                   [this](const incoming_batch& a) {
-                    if (is_ready_ && (a.was_lost || shared_.dispatcher.has_capacity(index_of(a.what)))) take(a);
+                    if (is_ready_ && (a.was_lost || admits(a.what))) take(a);
                     gate_.proceed();
                   },
                   [this](const timer_clearance& wanted) {
@@ -51,6 +51,10 @@ class arrivals : public base_actor {
 
  private:
   std::uint16_t index_of(const message_batch& b) const { return index_of_context(shared_.types, to_number(b.context)); }
+
+  bool admits(const message_batch& b) const {
+    return !shared_.admission.refusal(change_source::other_shard) && shared_.dispatcher.has_capacity(index_of(b));
+  }
 
   void keep_asking() {
     if (gate_.is_asking() && !std::exchange(will_ask_, true)) send_after(this, timer_gate::ask_every, ask_senders_again{});

@@ -8,6 +8,7 @@
 #include "actors/dispatch/message_dispatcher.hpp"
 #include "actors/execution/base_actor.hpp"
 #include "actors/journal/record_clock.hpp"
+#include "actors/messaging/admission_policy.hpp"
 #include "actors/messaging/timer_gate.hpp"
 #include "actors/network/message_batch.hpp"
 #include "actors/network/unreadable_input.hpp"
@@ -18,7 +19,7 @@ namespace crema::actors {
 struct incoming_batch {
   message_batch what;
   std::function<void(const batch_receipt&)> done;
-  bool was_lost = false;  ///< they have arrived before, so runtime.outboxMax does not hold them back
+  bool was_lost = false;  ///< they have arrived before, so they need no admission
 };
 
 struct arrivals_dependencies : timer_gate_dependencies {
@@ -26,6 +27,7 @@ struct arrivals_dependencies : timer_gate_dependencies {
   std::vector<context_status>& contexts;
   message_dispatcher& dispatcher;
   unreadable_input& unreadable;
+  const admission_policy& admission;
 };
 
 /// `parent` monitors it.

@@ -119,7 +119,7 @@ class context_supervisor : public supervisor {
         const auto& view = s.system.views[guard.where.partition - first_global_view_partition];
         return spawn_global_projector(*this,
                                       {s, s.records, s.faults, s.spans, s.directory, s.send_to_shard, s.global_views[view.index],
-                                       s.types_to_follow, s.unreadable, s.duties},
+                                       s.types_to_follow, s.unreadable, s.duties, s.admission},
                                       view, guard);
       }
       case role::calls:

@@ -97,8 +97,12 @@ class root_supervisor : public supervisor {
     if (which == "bookkeeper") return spawn_bookkeeper(*this, {s, s.records, s.books, s.send_to_shard, s.unreadable, s.duties});
     if (which == "builder") return spawn_builder(*this, {s, s.duties});
     if (which == "arrivals")
-      return spawn_arrivals(
-          *this, {{s, s.locations, s.directory, s.send_to_shard, s.is_shard_down}, s.records, s.contexts, s.dispatcher, s.unreadable});
+      return spawn_arrivals(*this, {{s, s.locations, s.directory, s.send_to_shard, s.is_shard_down},
+                                    s.records,
+                                    s.contexts,
+                                    s.dispatcher,
+                                    s.unreadable,
+                                    s.admission});
     if (which == "askClient")
       return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.directory, s.send_to_shard, s.open_circuits,
                                       s.is_shard_down, s.is_shard_restarting});

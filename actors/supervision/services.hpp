@@ -27,6 +27,7 @@
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/admission.hpp"
+#include "actors/messaging/admission_policy.hpp"
 #include "actors/network/message_batch.hpp"
 #include "actors/network/partner_shards.hpp"
 #include "actors/network/unreadable_input.hpp"
@@ -80,6 +81,7 @@ struct services : shard_dependencies {
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};
   alignas(64) request_counts requests{settings.queue_above};
+  alignas(64) const admission_policy admission{{*this, partners, requests}};
 
   // Declared last: deliveries destroyed with these members still update the counters above.
   alignas(64) message_dispatcher dispatcher{{*this, faults, spans, locations, contexts, failed, closing, directory}};
@@ -88,7 +90,8 @@ struct services : shard_dependencies {
       {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, history, spans},
       faults,
       random,
-      transactions};
+      transactions,
+      admission};
   transaction_manager transactions{for_entities, requests, metrics};
 };
 
