@@ -52,6 +52,7 @@ class builder : public base_actor {
     const bool is_idle = jobs_.empty();  // otherwise a step is under way or scheduled
     for (const auto& state : unfinished) {
       if (std::ranges::any_of(jobs_, [&](const job& j) { return j.build->state().of == state.of; })) continue;
+      note_progress(state);  // an erasure may begin a build long after the start
       jobs_.push_back(
           {std::make_unique<storage::build>(state, catalog_, shared_.store, shared_.types), state.phase == storage::build_phase::removing});
       if (jobs_.back().build->finished())
@@ -95,6 +96,7 @@ class builder : public base_actor {
 
   void end_turn() {
     auto& j = jobs_.front();
+    note_progress(j.build->state());
     if (j.build->finished()) {
       if (j.build->state().phase == storage::build_phase::complete)
         telemetry::log(telemetry::level::info,
@@ -108,6 +110,10 @@ class builder : public base_actor {
       rotate();
     }
     step();
+  }
+
+  void note_progress(const storage::build_state& of) const {
+    if (!of.failed) shared_.duties.succeed(duty_names::view(of.name), shared_.time.steady_ms());
   }
 
   void rotate() {

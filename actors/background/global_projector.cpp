@@ -200,6 +200,7 @@ class global_projector : public base_actor {
     }
     auto changes = rows_->take(is_filled);
     if (!changes) return false;
+    if (is_filling && !state.failed) shared_.duties.succeed(duty_names::view(state.name), shared_.time.steady_ms());
     const bool catches_up = is_filling || state.total - state.done > buffered_records_min;
     writes_at_ms_ = catches_up || view_.microservice.count == 1 ? 0 : shared_.time.steady_ms() + write_interval_min.count();
     append_request request{.derived = std::move(*changes), .deferrable = true};

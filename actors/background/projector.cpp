@@ -122,7 +122,6 @@ class projector : public base_actor {
       if (!awaited_.empty()) add_built_views();
       (reading_ = log_.is_behind()) ? apply_from_journal() : apply_live();
       behind_ = log_.is_behind() || log_.offered() > 0;
-      shared_.status.views_position = views_->position() == no_views ? 0 : log_.position();
       if (!behind_ && !std::exchange(has_caught_up_, true))
         shared_.duties.succeed(duty_names::projector(context_.name), shared_.time.steady_ms());
       write();

@@ -144,13 +144,13 @@ class sweeper : public base_actor {
       give_up(sweep, r);
       return true;
     }
-    shared_.duties.succeed(duty_names::sweeps(context_.name), shared_.time.steady_ms());
     const auto& resource = *context_.resource;
     const auto finder = std::ranges::find(resource.finders, declared->finder, &finder_declaration::name);
     const auto which = static_cast<std::size_t>(finder - resource.finders.begin());
     if (const auto built = storage::read_build_state(now, {resource.id, finder->id});
         (built && built->phase != storage::build_phase::complete) || storage::is_refolding(now, context_))
       return false;
+    shared_.duties.succeed(duty_names::sweeps(context_.name), shared_.time.steady_ms());
 
     std::vector<setting_value> given;
     for (const auto& argument : declared->arguments) given.push_back(argument(sweep.payload.data()));

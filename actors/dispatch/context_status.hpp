@@ -72,7 +72,6 @@ struct context_status {
   std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< calls queued for those receivers
   std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet, or their bulkhead
   std::atomic<std::uint64_t> last_id{0};                ///< highest number allocated
-  std::atomic<std::uint64_t> views_position{0};         ///< of its projector; 0: it has no view, or has not begun
   /// By view: its committed rows show all records before this sequence.
   std::vector<std::atomic<std::uint64_t>> committed_view_positions;
   std::vector<std::atomic<std::uint64_t>> asks_to_other_shards;  ///< of its aggregates, by the partner's context

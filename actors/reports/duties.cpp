@@ -17,7 +17,7 @@
 namespace crema::actors {
 
 using namespace std::chrono_literals;
-using telemetry::duty, telemetry::duty_with_age;
+using telemetry::duty;
 
 namespace {
 
@@ -37,22 +37,25 @@ milliseconds age_of_record(const services& shared, const storage::snapshot& now,
   return r ? std::max(0ms, age_of(shared, storage::decode_head(r->sequence, r->body, shared.types).at)) : 0ms;
 }
 
-// `position`: its first record that is not applied.
-duty follower(const services& shared, std::string name, std::uint64_t position, std::string error) try {
-  if (storage::journal_follower::lag(position, shared.journal.durable()) == 0) return duty_with_age(std::move(name), 0ms, follower_age_max);
-  return duty_with_age(name, age_of_record(shared, *shared.store.read(), position), follower_age_max, std::move(error));
-} catch (const std::exception& e) { return {std::move(name), {}, -1ms, e.what()}; }
+duty with_work(const services& shared, const std::string& name, milliseconds age_max, milliseconds work_age) {
+  return shared.duties.report(name, shared.time.steady_ms(), age_max, work_age);
+}
+
+// `position`: its first record that is not applied; 0 if it has not begun. `error` is shown only while it has work.
+duty follower(const services& shared, const std::string& name, std::uint64_t position, std::string error) try {
+  const bool has_work = storage::journal_follower::lag(position, shared.journal.durable()) > 0;
+  const auto work_age = has_work ? age_of_record(shared, *shared.store.read(), std::max<std::uint64_t>(position, 1)) : 0ms;
+  auto d = with_work(shared, name, follower_age_max, work_age);
+  d.last_error = has_work ? std::move(error) : std::string();
+  return d;
+} catch (const std::exception& e) { return {name, {}, -1ms, e.what()}; }
 
 duty local_view(const services& shared, const view_declaration& view) {
   const auto& context = shared.system.contexts[view.context];
   const auto& status = shared.contexts[context.index];
-  auto projector = noted(shared, duty_names::projector(context.name), follower_age_max);
-  projector.name = duty_names::view(view.resource.collection);
-  if (!status.running) projector.last_error = "The context '" + context.name + "' is stopped.";
-  const auto position = status.views_position.load();  // 0: it has applied nothing since the start
-  if (position != 0 || !projector.last_error.empty())
-    return follower(shared, projector.name, std::max<std::uint64_t>(position, 1), projector.last_error);
-  return projector.age ? duty_with_age(projector.name, 0ms, follower_age_max) : projector;
+  auto error =
+      status.running ? noted(shared, duty_names::projector(context.name), {}).last_error : "The context '" + context.name + "' is stopped.";
+  return follower(shared, duty_names::view(view.resource.collection), status.committed_view_positions[view.index], std::move(error));
 }
 
 shard_duty global_view(const services& shared, const view_declaration& view) {
@@ -68,14 +71,14 @@ shard_duty global_view(const services& shared, const view_declaration& view) {
   return {d, causes, view.resource.collection};
 }
 
-// A build has no deadline, since it takes as long as the data is large. One that has failed is overdue.
+// A build takes as long as the data is large, so only its next step has a deadline. One that has failed is overdue at once.
 void add_views(std::vector<shard_duty>& all, const services& shared) {
   const auto builds = readable_builds(shared.store);
   for (const auto& b : builds) {
-    auto& d = all.emplace_back(shard_duty{{duty_names::view(b.name)}}).duty;
-    if (!b.failed) continue;
-    d.last_error = noted(shared, d.name, {}).last_error;
-    d.make_overdue();
+    auto d = noted(shared, duty_names::view(b.name), follower_age_max);
+    d.age.reset();  // nothing of it can be read yet
+    b.failed ? d.make_overdue() : d.last_error.clear();
+    all.push_back({std::move(d)});
   }
   const auto in = shared.settings.place;
   const auto is_built = [&](const view_declaration& v) {
@@ -105,14 +108,12 @@ duty schedule_duty(const services& shared, const storage::snapshot& now, const s
 
 // Each page is a new message, so the age of the oldest one is the time without progress.
 duty sweeps_duty(const services& shared, const storage::snapshot& now, const context_declaration& context) {
-  const auto result = noted(shared, duty_names::sweeps(context.name), milliseconds::max() / 2);
   const auto lane = storage::lane_prefix({context.index, storage::sweep_partition}, shared.types);
   const auto at = storage::open_lane(now, lane);
   const bool is_waiting = at->seek(lane) && at->key().starts_with(lane);
   const auto age = is_waiting ? age_of_record(shared, now, storage::parse_outbox_key(at->key(), shared.types).id.sequence) : 0ms;
-  auto d = duty_with_age(result.name, age, sweep_page_age_max, result.last_error);
+  auto d = with_work(shared, duty_names::sweeps(context.name), sweep_page_age_max, age);
   if (is_waiting && !shared.contexts[context.index].running) d.last_error = "The context '" + context.name + "' is stopped.";
-  if (result.is_overdue()) d.make_overdue();
   return d;
 }
 
@@ -134,9 +135,12 @@ std::optional<duty> work_of(const services& shared, const storage::snapshot& now
   const auto& context = *shared.system.receiver_of(*schedule.command);
   const auto prefix = storage::collection_prefix(context.resource->id);
   const auto at = now.open(storage::table::state);
-  if (!at->seek(prefix) || !at->key().starts_with(prefix)) return std::nullopt;  // it has not begun, or another shard has it
-  const auto state = storage::decode_row(*schedule.progress_state, storage::tail_number(at->key()), at->value());
-  auto [until, due_at, error] = schedule.progress(state.row.data());
+  const bool has_begun = at->seek(prefix) && at->key().starts_with(prefix);
+  if (!has_begun && shared.contexts[context.index].outbox <= 0) return std::nullopt;  // it has no work yet, or another shard has it
+  work_progress progress;
+  if (has_begun)
+    progress = schedule.progress(storage::decode_row(*schedule.progress_state, storage::tail_number(at->key()), at->value()).row.data());
+  auto& [until, due_at, error] = progress;
   duty d{schedule.name, {}, {}, error.empty() ? error_of_a_call(shared, now, context) : error};
   if (until) d.age = std::max(0ms, age_of(shared, *until));
   if (!until && !due_at) until = timestamp{shared.time.wall().ms + noted(shared, schedule.name, 0ms).time_left->count()};  // the start

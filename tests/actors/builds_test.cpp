@@ -189,6 +189,21 @@ TEST_CASE("builds: while a view is built, the node is ready, the context's other
   CHECK_THAT(n.node().metrics(), Contains("crema_builds_unfinished 0\n") && Contains("crema_build_progress_ratio{name=\"sales\"} 1\n"));
 }
 
+TEST_CASE("duties: a build is overdue after a minute without a step, however long it takes as a whole") {
+  office n({.sales = true}, data_of({}), 1);
+  for (int step = 0; step < 3; ++step) {
+    n.pass_time(std::chrono::seconds(50));
+    CHECK_THAT(testing::overdue_duties(n), !Contains("views/sales"));
+    REQUIRE(n.round());
+    n.run_actors();
+  }
+  n.pass_time(std::chrono::seconds(61));
+  REQUIRE_FALSE(n.builds().empty());
+  CHECK_THAT(testing::overdue_duties(n), Contains("views/sales"));
+  n.run_until_idle();
+  CHECK(testing::overdue_duties(n).empty());  // also before its projector has taken it over
+}
+
 TEST_CASE("builds: a view is rebuilt when its fields, its events or its version change, and not otherwise") {
   auto disk = data_of({.sales = true});
   {

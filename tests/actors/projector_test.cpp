@@ -2,6 +2,7 @@
 
 #include "actors/supervision/services.hpp"
 #include "storage/tables/projection.hpp"
+#include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 
 namespace crema::projector_test {
@@ -33,6 +34,25 @@ TEST_CASE("projector: the checkpoint of a view without changes advances, so that
   for (int i = 0; i < 2100; ++i) REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).refused);
   n.run_until_idle();
   CHECK(storage::projection(storage::views_of(n.system(), 0), *n.disk()).position() > 2000);
+}
+
+TEST_CASE("duties: a view whose projector stalls before its first event is overdue a minute after that event") {
+  using namespace std::chrono_literals;
+  actors::runtime_settings settings;
+  settings.faults_enabled = true;
+  testing::stepped_shards shards(building(), settings, 1);
+  auto& n = shards[0];
+  REQUIRE(n.node().add_fault({{"target", "lift/projector"}, {"kind", "stall"}, {"durationMs", 600'000}}).ok());
+  shards.wait(2min, 1min);
+  CHECK(testing::overdue_duties(n).empty());
+  REQUIRE_FALSE(n.ask("lift", {}, move_lift{}).refused);
+  shards.wait(59s, 1s);
+  CHECK(testing::overdue_duties(n).empty());
+  shards.wait(2s, 1s);
+  CHECK(testing::overdue_duties(n) == "views/incidents: \n");
+  n.node().remove_faults({});
+  shards.wait(1s);
+  CHECK(testing::overdue_duties(n).empty());
 }
 
 }  // namespace crema::projector_test

@@ -234,6 +234,8 @@ TEST_CASE("duties: work that has never succeeded is overdue an hour after its fi
   s.context<diary>("diary", "diary", "diaries").handles<write_down>().records<written>();
   s.schedule<write_down>("hourly", "0 * * * *", entry_for).at(1).progress_from<diary>([](const diary&) { return work_progress{}; });
   diaries n(std::move(s).build());
+  const bool never_begins = GENERATE(false, true);
+  if (never_begins) n[0].switch_context("diary", false);
   n.pass(60min);
   CHECK(overdue_duties(n[0]).empty());
   n.pass(65min);

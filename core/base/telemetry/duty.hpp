@@ -1,4 +1,5 @@
-// A duty is work that runs in the background. Each reports the same three things, and one rule judges them: an overdue duty is not healthy.
+// A duty is work that runs in the background. Each reports the same three things, and one rule judges them: a duty is overdue if it has
+// had work for too long without progress. Until its first progress, that time counts from its start. An overdue duty is not healthy.
 // docs/operations.md lists the duties.
 #pragma once
 
@@ -41,13 +42,17 @@ class duty_progress {
  public:
   explicit duty_progress(std::int64_t began_ms) : began_ms_(began_ms) {}
 
+  /// It has made progress up to this moment. Clears its error.
   void succeed(const std::string& name, std::int64_t until_ms);
   /// An attempt has failed, and will be repeated.
   void fail(const std::string& name, std::string error);
   /// It is overdue until it succeeds.
   void give_up(const std::string& name, std::string error);
-  /// One that has never succeeded is due `age_max` after the start.
+  /// For a duty that always has work. It is due `age_max` after its last success, or after the start if it has had none.
   duty report(const std::string& name, std::int64_t now_ms, std::chrono::milliseconds age_max) const;
+  /// For a duty that may be idle: it is also not due until its oldest unfinished work is `age_max` old. `work_age` is 0 without work.
+  /// Take `work_age` from the queue of work and not from the worker, so that a worker that never starts cannot hide it.
+  duty report(const std::string& name, std::int64_t now_ms, std::chrono::milliseconds age_max, std::chrono::milliseconds work_age) const;
 
  private:
   struct entry {
