@@ -1,8 +1,9 @@
 #include "storage/maintenance/mend_copy.hpp"
 
-#include <utility>
+#include <optional>
+#include <string>
+#include <vector>
 
-#include "storage/kv/lmdb/data_file.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/packed/packed_store.hpp"
 #include "storage/layout/layout.hpp"
@@ -17,9 +18,9 @@ namespace {
 // Adjacent damaged rows. Their keys may be damaged too, and replicas pack the index differently. So the intact neighbours say what is lost.
 struct damaged_rows {
   table where = table::journal;
-  std::string after = {};                                        // the last intact entry before them; empty: none
-  std::optional<std::string> end = {};                           // the first intact row after them
-  std::vector<std::pair<std::string, std::string>> stored = {};  // by key, with their checksums
+  std::string after = {};               // the last intact entry before them; empty: none
+  std::optional<std::string> end = {};  // the first intact row after them
+  std::vector<std::string> keys = {};
 };
 
 std::string last_key_in_block(std::string_view encoded) {
@@ -38,32 +39,23 @@ std::vector<damaged_rows> find_damaged_rows(const snapshot& rows, table t, const
       (void)at->value();
       intact = at->key();
       if (is_in_damage) all.back().end = intact;
-    } catch (const damaged_value& e) {
+    } catch (const storage_error& e) {
+      if (e.code() != storage_errc::corrupt) throw;
       if (!is_in_damage) all.push_back({t, t == table::index && !intact.empty() ? last_key_in_block(*rows.get(t, intact)) : intact});
-      all.back().stored.emplace_back(at->key(), e.stored);
+      all.back().keys.emplace_back(at->key());
     }
   }
   return all;
 }
 
-// As a write set.
+// As a write set. Throws storage_error (corrupt) if `own` has lost one of them too. In the index, that is any entry of a damaged block.
 std::string entries_in_place_of(const damaged_rows& lost, const snapshot& own) {
-  for (const auto& [key, stored] : lost.stored) (void)own.get(lost.where, key);  // a cursor could pass a damaged key unnoticed
+  for (const auto& key : lost.keys) (void)own.get(lost.where, key);  // a cursor could pass a damaged key unnoticed
   std::string entries;
   const auto at = own.open(lost.where);
   for (bool there = at->seek(lost.after); there && (!lost.end || at->key() < *lost.end); there = at->next())
     if (at->key() != lost.after) append_change(entries, {lost.where, at->key(), at->value()});
   return entries;
-}
-
-// An index block has entries of many aggregates, so damage in different entries can hit the same block of both replicas.
-void correct_blocks(const damaged_rows& lost, transaction& rows, const storage_error& otherwise) {
-  for (const auto& [key, stored] : lost.stored) {
-    const bool is_block = lost.where == table::index && stored.size() <= 2 * block_bytes_max;
-    const auto value = is_block ? correct_one_byte(lost.where, key, stored) : std::nullopt;
-    if (!value) throw storage_error(storage_errc::corrupt, otherwise.what());
-    rows.put(lost.where, key, *value);
-  }
 }
 
 }  // namespace
@@ -81,13 +73,10 @@ void mend_copy(const std::filesystem::path& directory, lmdb_options options, con
     const auto all = find_damaged_rows(*rows->read(), static_cast<table>(t), stop);
     if (all.empty()) continue;
     const auto tx = rows->write();
-    for (const auto& lost : all) try {
-        entries += entries_in_place_of(lost, *own.read());
-        for (const auto& [key, stored] : lost.stored) tx->erase(lost.where, key);
-      } catch (const storage_error& e) {
-        if (e.code() != storage_errc::corrupt) throw;
-        correct_blocks(lost, *tx, e);
-      }
+    for (const auto& lost : all) {
+      entries += entries_in_place_of(lost, *own.read());
+      for (const auto& key : lost.keys) tx->erase(lost.where, key);
+    }
     tx->commit();
   }
   const auto packed = make_packed_store(rows);

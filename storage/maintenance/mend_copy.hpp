@@ -9,7 +9,8 @@
 
 namespace crema::storage {
 
-/// Verifies the copy of another replica in `directory`, and replaces its damaged entries by those of `own`.
+/// Verifies the copy of another replica in `directory`, and replaces its damaged entries by those of `own`. It only copies intact entries,
+/// and never guesses one.
 ///
 /// `own` may be ahead of the copy, and may advance meanwhile. The copy is then correct only after the log entries in between are applied
 /// to it: they overwrite or erase each entry that was taken too early.

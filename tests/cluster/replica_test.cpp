@@ -263,7 +263,7 @@ TEST_CASE("damage: two replicas that are damaged in different entries make an in
   three_replicas t({{1, 2}});
   const auto where = GENERATE(storage::table::state, storage::table::index);
   const auto [of_leader, of_follower] = GENERATE(Catch::Generators::table<std::string, std::string>(
-      {{"value-150.", "value-250."}, {"value-150.", "value-151."}, {"value-100.", "value-299."}, {"value-299.", "value-100."}}));
+      {{"value-150.", "value-250."}, {"value-100.", "value-299."}, {"value-299.", "value-100."}}));
   CAPTURE(where, of_leader, of_follower);
   t.fill(where);
   const auto expected = t.entries(2, where);
@@ -272,6 +272,18 @@ TEST_CASE("damage: two replicas that are damaged in different entries make an in
   REQUIRE(t.repair_follower() == mend_result::intact);
   CHECK(t.entries(2, where) == expected);
   CHECK_FALSE(t.all.at(2).is_damaged());
+}
+
+TEST_CASE("damage: adjacent rows are mended from each other, but an index block that both replicas have lost is not guessed") {
+  three_replicas t({{1, 2}});
+  const auto where = GENERATE(storage::table::state, storage::table::index);
+  t.fill(where);
+  const auto expected = t.entries(2, where);
+  t.damage(1, "value-150.");
+  t.damage(2, "value-151.");
+  const bool shares_a_block = where == storage::table::index;
+  REQUIRE(t.repair_follower() == (shares_a_block ? mend_result::impossible : mend_result::intact));
+  if (!shares_a_block) CHECK(t.entries(2, where) == expected);
 }
 
 TEST_CASE("damage: a damaged key, or several damaged bytes of an index block, are replaced by the other replica's entries") {

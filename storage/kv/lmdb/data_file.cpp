@@ -54,8 +54,8 @@ check_of_value check_of(table t, std::string_view key, std::string_view value) n
   return bytes;
 }
 
-[[noreturn]] void refuse_value(table t, const std::string& entry, const char* why, std::string_view stored) {
-  throw damaged_value(corruption_message(t, entry, why), stored);
+[[noreturn]] void refuse_value(table t, const std::string& entry, const char* why) {
+  throw storage_error(storage_errc::corrupt, corruption_message(t, entry, why));
 }
 
 MDB_dbi main_table(MDB_txn* txn) {
@@ -211,25 +211,12 @@ void append_check(table t, std::string_view key, std::string_view value, std::st
 }
 
 std::string_view checked_value(table t, std::string_view key, std::string_view stored, entry_namer name_entry) {
-  if (stored.size() < check_bytes) refuse_value(t, name_entry(t, key), "it is too short", stored);
+  if (stored.size() < check_bytes) refuse_value(t, name_entry(t, key), "it is too short");
   const auto value = stored.substr(0, stored.size() - check_bytes);
   const auto check = check_of(t, key, value);
   if (stored.substr(value.size()) != std::string_view(check.data(), check.size()))
-    refuse_value(t, name_entry(t, key), "it does not match its checksum", stored);
+    refuse_value(t, name_entry(t, key), "it does not match its checksum");
   return value;
-}
-
-std::optional<std::string> correct_one_byte(table t, std::string_view key, std::string_view stored) {
-  if (stored.size() < check_bytes) return std::nullopt;
-  std::string value(stored.substr(0, stored.size() - check_bytes));
-  std::vector<std::string> matching;
-  for (auto& byte : value)
-    for (int tried = 0; tried < 256; ++tried) {  // the last one is the stored byte again
-      byte = static_cast<char>(byte + 1);
-      const auto check = check_of(t, key, value);
-      if (stored.ends_with(std::string_view(check.data(), check.size()))) matching.push_back(value);
-    }
-  return matching.size() == 1 ? std::optional(matching.front()) : std::nullopt;
 }
 
 file_identity identity_of(int file) {

@@ -46,19 +46,11 @@ std::uint64_t disk_bytes_free(int file);
 /// Every stored value is followed by a four-byte checksum of its table, key and contents. So a read detects flipped bits, and a value that
 /// is stored under the wrong key. FROZEN: docs/formats/tables.md.
 inline constexpr std::size_t check_bytes = 4;
-/// A value that does not match its checksum.
-struct damaged_value final : storage_error {
-  damaged_value(const std::string& what, std::string_view bytes) : storage_error(storage_errc::corrupt, what), stored(bytes) {}
-  std::string stored;  ///< with the checksum
-};
 
 /// Sets `out` to the value followed by its checksum.
 void append_check(table t, std::string_view key, std::string_view value, std::string& out);
-/// Returns the value without its checksum. On a mismatch, throws damaged_value, naming the table and key.
+/// Returns the value without its checksum. On a mismatch, throws storage_error (corrupt), naming the table and key.
 std::string_view checked_value(table t, std::string_view key, std::string_view stored, entry_namer name_entry = name_by_table);
-/// The value that matches the checksum, if exactly one differs from the stored value in one byte. Only for short values: each byte costs
-/// 255 checksums, and each checksum may match by chance.
-std::optional<std::string> correct_one_byte(table t, std::string_view key, std::string_view stored);
 /// The sentence for the operator: what is damaged, why that is known, and what to do.
 std::string corruption_message(table t, const std::string& what, const std::string& why);
 
