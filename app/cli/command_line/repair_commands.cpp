@@ -1,0 +1,204 @@
+// The commands that get stuck work going again: context, outbox, calls, deadletters and losses.
+#include <fstream>
+#include <iterator>
+#include <nlohmann/json.hpp>
+
+#include "app/cli/command_line/commands.hpp"
+#include "core/base/text/program_name.hpp"
+#include "core/encoding/json.hpp"
+#include "core/queries/backlog.hpp"
+
+namespace crema::cli {
+
+namespace {
+
+struct call_options {
+  std::string id, service, body_file;
+  std::optional<unsigned> status;
+  bool unknown = false;
+};
+
+struct repair_arguments {
+  std::string context, action = "list";
+  backlog_options backlog;
+  call_options call;
+  settlement_options settlement;
+};
+
+// Stopping a context waits for what is in flight there.
+constexpr std::chrono::seconds switch_limit{120};
+
+int switch_context(const remote& node, const std::string& name, bool running) {
+  return node.change(
+      node.request("POST", "/actuator/contexts/" + encoded(name) + (running ? "/start" : "/stop"), "{}", switch_limit),
+      name +
+          (running ? " runs." : with_program_name(" is stopped. Its durable messages wait; start it with: crema context start ") + name));
+}
+
+int resume_calls(const remote& node, const std::string& service) {
+  const auto query = service.empty() ? "" : "?service=" + encoded(service);
+  return node.change(node.request("POST", "/actuator/calls/resume" + query, "{}"), "Calls are sent again.");
+}
+
+int resolve_call(const remote& node, const call_options& o) {
+  if (!o.unknown && !o.status) throw usage_error("specify the result of the call: --status with --body-file, or --unknown");
+  nlohmann::json wanted{{"result", "unknown"}};
+  if (o.status) {
+    std::ifstream file(o.body_file, std::ios::binary);
+    if (!o.body_file.empty() && !file) throw usage_error("--body-file " + o.body_file + ": cannot be read");
+    wanted = {{"response", {{"status", *o.status}, {"body", std::string(std::istreambuf_iterator<char>(file), {})}}}};
+  }
+  return node.change(node.request("POST", "/actuator/calls/" + encoded(o.id) + "/resolve", dump_json(wanted)),
+                     "Call " + o.id + (o.unknown ? " has ended as unknown." : " has ended with this response."));
+}
+
+void take_filter(repair_arguments& args, CLI::App& c) {
+  auto& o = args.backlog;
+  c.add_option("ID", o.ids, "Only the entries with these ids");
+  c.add_option("--context", o.context, "Only entries for this context or external service");
+  c.add_option("--aggregate", o.aggregate, "Only entries from or to this aggregate, as CONTEXT/NUMBER");
+  c.add_option("--kind", o.kind, "Only entries of this kind: " + CLI::detail::join(backlog_kinds, ", "));
+  c.add_option("--message", o.message, "Only commands or calls of this name");
+  c.add_option("--error", o.error, "Only entries whose last error contains this text");
+  c.add_option("--older-than", o.older_than, "Only entries of at least this age: 30s, 10m, 2h, 7d");
+  c.add_option("--newer-than", o.newer_than, "Only entries of less than this age");
+}
+
+void take_change(repair_arguments& args, CLI::App& c) {
+  take_filter(args, c);
+  c.add_flag("--all", args.backlog.all, "Allow a replay or a drop without a filter");
+  c.add_flag("--dry-run", args.backlog.dry_run, "Report what would be done, and change nothing");
+}
+
+CLI::App& add_change(command_line& line, repair_arguments& args, CLI::App& group, const char* action, const char* help) {
+  auto& c =
+      line.add_remote(group, action, help, [&, action] { return change_backlog(line.node(), group.get_name(), action, args.backlog); });
+  take_change(args, c);
+  return c;
+}
+
+void add_context(command_line& line, repair_arguments& args) {
+  auto& group = line.add_group("context", "List, stop and start the contexts of a running node");
+  line.add_remote(group, "list", "List the contexts and their states", [&] {
+    return line.node().list("/actuator/contexts", "contexts", {"name", "state", "active", "outbox"}, "This node has no contexts.");
+  });
+  for (const bool running : {false, true}) {
+    auto& c = line.add_remote(group, running ? "start" : "stop",
+                              running ? "Start a stopped context" : "Stop a context; its durable messages wait",
+                              [&, running] { return switch_context(line.node(), args.context, running); });
+    c.add_option("NAME", args.context, "The context")->required();
+  }
+  group.footer("Examples:\n  crema context list\n  crema context stop {other}\n  crema context start {other}");
+}
+
+void add_outbox(command_line& line, repair_arguments& args) {
+  auto& o = line.add_remote(line.root(), "outbox", "List, retry and drop a running node's waiting durable messages", [&] {
+    return args.action == "list" ? show_outbox(line.node(), args.backlog)
+                                 : change_backlog(line.node(), "outbox", args.action, args.backlog);
+  });
+  o.add_option("ACTION", args.action, "What to do")->check(CLI::IsMember({"list", "retry", "drop"}))->capture_default_str();
+  take_change(args, o);
+  o.footer(
+      "Problems are listed first, then the oldest messages. retry ends their back-off. drop moves them to the dead letters.\n"
+      "Examples:\n"
+      "  crema outbox\n"
+      "  crema outbox --context {other} --json | jq .messages[0]\n"
+      "  crema outbox drop --context {other} --older-than 1d --dry-run");
+}
+
+void add_calls(command_line& line, repair_arguments& args) {
+  auto& group = line.add_group("calls", "List, retry, drop and resolve the calls to external services; resume them after a restore");
+  auto& o = args.call;
+  auto& list =
+      line.add_remote(group, "list", "List the services and their pending calls", [&] { return show_calls(line.node(), args.backlog); });
+  take_filter(args, list);
+  list.footer(
+      "Problems are listed first, then the oldest calls; at most 100 calls of each shard. Search the service's dashboard for a key.");
+
+  auto& retry = add_change(line, args, group, "retry", "Retry the matching calls now");
+  retry.footer(
+      "This only ends the back-off, and is always safe: the key and the request stay the same. An open circuit, the rate limit and\n"
+      "the pause after a restore still apply.\n"
+      "Examples:\n"
+      "  crema calls retry 4711-1\n"
+      "  crema calls retry --context {service}");
+
+  auto& drop = add_change(line, args, group, "drop", "Move the matching calls to the dead letters");
+  drop.footer(
+      "Their aggregates get no result; to give them one, resolve the calls instead. An earlier attempt may have been executed.\n"
+      "Examples:\n"
+      "  crema calls drop --context {service} --older-than 2d --dry-run");
+
+  auto& resolve =
+      line.add_remote(group, "resolve", "Set the result of a call manually", [&] { return resolve_call(line.node(), args.call); });
+  resolve.add_option("ID", o.id, "Id of the call")->required();
+  auto* const status = resolve.add_option("--status", o.status, "The HTTP status of the response that the service gave");
+  resolve.add_option("--body-file", o.body_file, "A file with the body of that response")->type_name("FILE")->needs(status);
+  resolve.add_flag("--unknown", o.unknown, "Record the result as unknown")->excludes(status);
+  resolve.footer(
+      "This cannot be undone, and the call is never sent again. First search the service's dashboard or request log for its key.\n"
+      "The system reads your response as it would read the service's, and refuses one that does not settle the call.\n"
+      "With --unknown the aggregate receives an unknown result; if it has no command for that, the call becomes a dead letter.\n"
+      "Examples:\n"
+      "  crema calls resolve 4711-1 --status 200 --body-file response.json\n"
+      "  crema calls resolve 4711-1 --unknown");
+
+  auto& resume =
+      line.add_remote(group, "resume", "End the pause after a restore", [&] { return resume_calls(line.node(), args.call.service); });
+  resume.add_option("--service", o.service, "Only the calls to this service");
+  resume.footer(
+      "After a restore, a service may have made changes that the restored data lacks, so calls that change something are\n"
+      "paused. A system that reconciles with the service resumes them automatically. Otherwise compare the waiting calls with the\n"
+      "service's records, resolve those that must not be sent, and then resume. It applies to all shards.\n"
+      "Examples:\n"
+      "  crema calls list\n"
+      "  crema calls resume --service {service}");
+  group.footer("Examples:\n  crema calls list\n  crema calls retry 4711-1\n  crema calls resolve --help\n  crema calls resume --help");
+}
+
+void add_dead_letters(command_line& line, repair_arguments& args) {
+  auto& group = line.add_group("deadletters", "List, replay and drop dead letters (messages that could not be handled)");
+  take_filter(args, line.add_remote(group, "list", "List the oldest 1,000 dead letters of each shard, with their errors",
+                                    [&] { return show_dead_letters(line.node(), args.backlog); }));
+  add_change(line, args, group, "replay", "Replay the matching dead letters, oldest first");
+  add_change(line, args, group, "drop", "Discard the matching dead letters permanently");
+  group.footer(
+      "Examples:\n"
+      "  crema deadletters list\n"
+      "  crema deadletters list 3    its whole error, with the stack trace of a crash\n"
+      "  crema deadletters replay 3\n"
+      "  crema deadletters replay --context {other} --error timeout --dry-run\n"
+      "  crema deadletters drop --older-than 30d");
+}
+
+void add_losses(command_line& line, repair_arguments& args) {
+  auto& group = line.add_group("losses", "List and settle the open items that a loss of records has left");
+  auto& o = args.settlement;
+  line.add_remote(group, "list", "List the open items and the settlements", [&] { return show_losses(line.node()); });
+  auto& resolve = line.add_remote(group, "resolve", "Close an item that has been corrected, so that its books balance",
+                                  [&] { return settle_losses(line.node(), "resolve", args.settlement); });
+  resolve.add_option("ID", o.id, "The item, as the list shows it")->required();
+  resolve.add_option("--reason", o.reason, "What was done; it is recorded");
+  auto& write_off = line.add_remote(group, "write-off", "Close an item, and accept its differences in the books",
+                                    [&] { return settle_losses(line.node(), "write-off", args.settlement); });
+  write_off.add_option("ID", o.id, "The item, as the list shows it");
+  write_off.add_flag("--all", o.all, "All open items")->excludes("ID");
+  write_off.add_option("--reason", o.reason, "Why; it is recorded")->required();
+  group.footer(
+      "Examples:\n"
+      "  crema losses list\n"
+      "  crema losses write-off --all --reason 'Lost with a disk'");
+}
+
+}  // namespace
+
+void add_repair_commands(command_line& line) {
+  auto& args = line.keep<repair_arguments>();
+  add_context(line, args);
+  add_outbox(line, args);
+  add_calls(line, args);
+  add_dead_letters(line, args);
+  add_losses(line, args);
+}
+
+}  // namespace crema::cli

@@ -1,0 +1,142 @@
+// The commands that run and configure nodes: serve, launch, cluster and config.
+#include <nlohmann/json.hpp>
+
+#include "app/cli/command_line/commands.hpp"
+#include "core/encoding/json.hpp"
+
+namespace crema::cli {
+
+namespace {
+
+struct setup_arguments {
+  launch_options launch;
+  bool as_services = false;
+  std::string node_name, timeout = "30m";
+  bool watch = false;
+};
+
+struct cluster_change {
+  std::string name, help, done;
+};
+
+int change_node(const remote& node, const std::string& name, const cluster_change& what) {
+  const auto target = "/actuator/cluster/" + encoded(name);
+  return node.change(what.name == "remove" ? node.request("DELETE", target) : node.request("POST", target + "/" + what.name, "{}"),
+                     name + what.done);
+}
+
+launch_options launching(const command_line& line, const setup_arguments& args) {
+  const auto declared = line.does().settings(line.common().system);
+  config::registry unchecked;
+  for (const auto& d : declared.all()) unchecked.add(d.name, d, d.meaning, d.default_value);
+  auto o = args.launch;
+  o.typed = line.typed();
+  o.system = line.common().system;
+  o.settings = config::load(unchecked, line.sources());
+  if (!args.as_services && o.nodes == 0) throw usage_error("choose a layout: --services, or --cluster 3");
+  o.serve_command = {o.typed.front(), "serve", o.system};
+  if (!line.common().config_file.empty()) o.serve_command.insert(o.serve_command.end(), {"--config", line.common().config_file});
+  for (const auto& s : line.common().sets) o.serve_command.insert(o.serve_command.end(), {"--set", s});
+  return o;
+}
+
+void add_serve(command_line& line) {
+  auto& c = line.add_command(line.root(), "serve", "Run a node", [&] {
+    return line.does().serve({line.common().system, line.settings(), [&] { return line.settings(); }, line.sources()});
+  });
+  line.take_system_or_all(c);
+  line.take_settings(c);
+  c.add_option("--listen", line.common().listen, "Address of the HTTP API (http.listen)")->type_name("HOST:PORT");
+  c.add_option("--node", line.common().node_name, "This node's name in a cluster (cluster.node)")->type_name("NAME");
+  c.add_option("--cluster-listen", line.common().node_listen, "Address for peer connections (cluster.listen)")->type_name("HOST:PORT");
+  c.add_option("--join", line.common().join, "Peer address of a cluster node; repeat for each node (cluster.join)")
+      ->type_name("HOST:PORT")
+      ->allow_extra_args(false);
+  c.add_option("--contexts", line.common().contexts, "Run only these contexts, as a microservice; none: a gateway (cluster.contexts)")
+      ->type_name("NAME,…");
+  c.footer(
+      "Examples:\n  crema serve {system} --config settings.json --data ./data\n"
+      "  crema serve --listen 0.0.0.0:8080 --set log.level=debug\n"
+      "  crema serve --all                                 each system below /SYSTEM, with data in ./data/SYSTEM\n"
+      "  CREMA_LOG__LEVEL=debug crema serve\n"
+      "  crema serve --node n2 --cluster-listen 10.0.0.2:7000 --join 10.0.0.1:7000 --join 10.0.0.3:7000\n"
+      "                                                  one of several nodes: docs/cluster.md\n"
+      "  crema serve --contexts {other} --node {other} --cluster-listen 10.0.0.4:7000 --join 10.0.0.1:7000 …\n"
+      "                                                  one context in a process of its own: docs/microservices.md\n"
+      "Stop it with SIGTERM: requests in flight finish first.");
+}
+
+void add_launch(command_line& line, setup_arguments& args) {
+  auto& c = line.add_command(line.root(), "launch", "Run microservices or a cluster on this machine, and supervise the processes",
+                             [&] { return line.does().launch(launching(line, args)); });
+  auto& o = args.launch;
+  line.take_system(c, "SYSTEM");
+  auto* const services = c.add_flag("--services", args.as_services, "One node for each microservice, and a gateway");
+  c.add_option("--cluster", o.nodes, "This many nodes, each with all contexts")->check(CLI::Range(1, 9))->excludes(services);
+  c.add_option("--only", o.only, "Start only this node, beside the others")->type_name("NAME");
+  c.add_flag_callback(
+      "--no-restart", [&o] { o.restarts = false; }, "Leave a process down when it has ended");
+  c.add_flag("--dry-run", o.dry_run, "Print the name, URL and directory of each node, and start nothing");
+  line.take_settings(c);
+  c.get_option("--data")->description("The directory that has those of the nodes; default: SYSTEM/LAYOUT in data.directory");
+  c.add_option("--listen", line.common().listen, "The first node's HTTP address; the others have the next ports")->type_name("HOST:PORT");
+  c.add_option("--cluster-listen", line.common().node_listen, "The same for peer connections")->type_name("HOST:PORT");
+  c.footer(
+      "A process that crashes is restarted with a backoff. After SIGTERM, it is restarted at once, from the program's current file.\n"
+      "Ctrl-C, or closing the terminal, stops all. See docs/launcher.md.\n"
+      "Examples:\n"
+      "  crema launch --services\n"
+      "  crema launch --cluster 3 --listen 127.0.0.1:9090 --cluster-listen 127.0.0.1:9100\n"
+      "  crema launch --services --no-restart              a process that you kill stays down\n"
+      "  crema launch --services --only {other}            start it again");
+}
+
+void add_cluster(command_line& line, setup_arguments& args) {
+  auto& group = line.add_group("cluster", "Inspect and manage the nodes of a cluster");
+  auto& s = line.add_remote(group, "status", "Show leaders, followers and problems",
+                            [&] { return args.watch ? watch_cluster(line.any_node(), line.err()) : show_cluster(line.any_node()); });
+  s.add_flag("--watch", args.watch, "Refresh every second");
+  auto& d = line.add_remote(group, "drain", "Take a node out of service, and wait until it can be stopped",
+                            [&] { return drain_node(line.node(), args.node_name, args.timeout, line.err()); });
+  d.add_option("NODE", args.node_name, "Name of the node")->required();
+  d.add_option("--timeout", args.timeout, "How long to wait: 30s, 10m, 2h")->capture_default_str();
+  d.footer(
+      "Exit code 0: the node can be stopped. 1: a shard would lose its majority, or the timeout expired.\n"
+      "Examples:\n"
+      "  crema cluster drain n2 --timeout 2h");
+  const cluster_change changes[] = {{"add", "Undo drain or lead for a node; a new node joins when it starts", " is back in service."},
+                                    {"lead", "Transfer leadership to a node", " leads."},
+                                    {"remove", "Remove a permanently lost node from the cluster", " was removed from the cluster."}};
+  for (const auto& what : changes) {
+    auto& c =
+        line.add_remote(group, what.name.c_str(), what.help.c_str(), [&, what] { return change_node(line.node(), args.node_name, what); });
+    c.add_option("NODE", args.node_name, "Name of the node")->required();
+  }
+  group.footer("Examples:\n  crema cluster status --watch\n  crema cluster drain n2");
+}
+
+void add_config(command_line& line) {
+  auto& group = line.add_group("config", "Inspect settings");
+  auto& c = line.add_command(group, "explain", "Print every setting: meaning, default, bounds, value and source", [&] {
+    const auto v = line.settings();
+    line.out() << (line.common().json ? dump_json(config::explain_json(v), 2) + '\n' : config::explain_text(v));
+    return ok;
+  });
+  line.take_system_or_all(c);
+  line.take_settings(c);
+  c.add_option("--listen", line.common().listen, "Address of the HTTP API (http.listen)")->type_name("HOST:PORT");
+  c.add_flag("--json", line.common().json, "Print JSON");
+  c.footer("Examples:\n  crema config explain --config settings.json\n  crema config explain | grep -A3 bulkhead.openMs");
+}
+
+}  // namespace
+
+void add_setup_commands(command_line& line) {
+  auto& args = line.keep<setup_arguments>();
+  add_serve(line);
+  add_launch(line, args);
+  add_cluster(line, args);
+  add_config(line);
+}
+
+}  // namespace crema::cli
