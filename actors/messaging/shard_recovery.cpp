@@ -7,6 +7,7 @@
 
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/recovery_message.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/layout/lost_records.hpp"
@@ -114,6 +115,7 @@ class shard_recovery : public base_actor {
 
   // A reverted shard may have written records before it was noticed. Then a partner knows other ones under the same sequences.
   void resume_journal() {
+    assert_that(shared_.partners.is_recovering() && pending_->forks.empty(), "a journal resumes once, and before its shard serves");
     const auto own = shared_.partners.own();
     auto& forks = pending_->forks = std::vector(place_.shards, pending_->first_lost);
     std::uint64_t end = shared_.journal.next_sequence(), highest = shared_.partners.highest_number();
@@ -145,6 +147,7 @@ class shard_recovery : public base_actor {
     together.reserve(all.size());
     for (auto& request : all) together.push_back(&request);
     if (!shared_.journal.append_all(together)) return quit();
+    assert_that(shared_.journal.next_sequence() > resumes_at, "a resumed journal uses no sequence that a partner or a client has seen");
     for (const auto& request : all) shared_.dispatcher.dispatch_all(*request.record);
     shared_.journal.after_durable(this, recovery_is_on_disk{});
   }
@@ -199,6 +202,7 @@ class shard_recovery : public base_actor {
     positions_.erase(m.from);
     shared_.partners.awaited &= ~(std::uint64_t{1} << m.from);
     if (!positions_.empty()) return;
+    assert_that(pending_ && !pending_->forks.empty(), "a recovery ends only after its journal has resumed");
     pending_.reset();
     append_request done{.on_durable = {[shared = shared_, resumed_at = storage::end_of_lost_records(*shared_.store.read())] {
                           shared.transactions.begin_epoch();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
@@ -57,6 +58,7 @@ std::string partner_shards::stamp_for(shard_id to) {
   unique_lock lock(mutex_);
   catch_up();
   const auto& p = partners_.at(to);
+  assert_that(p.knows_run < own_.runs.size(), "a stamp names at least the latest run");
   shown.runs.assign(own_.runs.begin() + static_cast<std::ptrdiff_t>(p.knows_run), own_.runs.end());
   shown.resumed_at = own_.resumed_at;
   const auto known = p.known.last();
@@ -115,6 +117,7 @@ bool partner_shards::learn(partner& p, const storage::lineage& presented) {
   known.runs.erase(shared == known.runs.rend() ? known.runs.begin() : std::next(shared).base(), known.runs.end());
   known.runs.insert(known.runs.end(), presented.runs.begin(), presented.runs.end());
   known.resumed_at = presented.resumed_at;
+  assert_that(known.contains(before) || known.resumed_at >= before.end, "a partner's records are forgotten only after its recovery");
   p.is_stored = false;
   p.has_new_runs = p.has_new_runs || now.id != before.id;
   return true;
@@ -162,6 +165,7 @@ bool partner_shards::is_confirmed() const noexcept {
 
 void partner_shards::end_recovery(std::uint64_t resumed_at) {
   const lock_guard lock(mutex_);
+  assert_that(is_recovering(), "only a recovery lets a shard serve again, and it ends once");
   own_.resumed_at = resumed_at;
   phase_ = phase::serving;
 }

@@ -12,6 +12,7 @@
 #include "cluster/host/members/membership.hpp"
 #include "cluster/member/member.hpp"
 #include "config/settings.hpp"
+#include "core/base/process/assertion.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
@@ -141,6 +142,7 @@ class shard_recovery {
 
   /// Makes the new files. From its end on, replace_files() completes the recovery.
   void prepare() {
+    assert_that(options_.yes && (!chosen_.empty() || begins_empty_), "files are made only for a plan that the operator has confirmed");
     const auto making = work_ / stage_making;
     const auto folder_of = [&](shard_id s) { return making / storage::name_of_shard(s); };
     fs::remove_all(making);
@@ -153,6 +155,7 @@ class shard_recovery {
       if (is_waiting && !is_log_needed_ && !storage::lacks_replica(own.directory)) storage::make_private_directories(folder_of(shard));
     }
     for (const auto& [shard, cluster] : set_aside_) {
+      assert_that(is_cluster_ && !chosen_.contains(shard), "only a replica that other nodes can replace is set aside");
       storage::make_private_directories(folder_of(shard));
       if (cluster != 0) storage::no_replica_marker.write(folder_of(shard), cluster);
     }

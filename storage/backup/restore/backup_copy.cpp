@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/maintenance/progress_meter.hpp"
@@ -60,6 +61,7 @@ backup_copy::~backup_copy() {
 }
 
 void backup_copy::start(const directories& from) {
+  assert_that(to_.empty() || from.size() == to_.size(), "a backup is copied into as many shards as it has, or into none in a dry run");
   for (const auto& directory : from) bytes_ += data_bytes_in(directory);
   stage_.post([this, from] {
     auto to_read = options_.state;
@@ -85,6 +87,7 @@ void backup_copy::wait(const job_options& job) {
 }
 
 std::vector<std::unique_ptr<store>> backup_copy::finish() {
+  assert_that(locks_.size() == to_.size(), "a copy is put in place once, while its directories are locked");
   std::vector<std::unique_ptr<store>> all;
   for (const auto& directory : to_) {
     rename_durably(directory / unfinished_copy_name / data_file_name, directory / data_file_name);

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "core/base/process/assertion.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
 
@@ -34,6 +35,7 @@ std::optional<std::string> replay::finish() {
   deriver_.post([this] { flush(); });
   deriver_.wait();
   committer_.wait();
+  assert_that(taken_.empty() && open_.items.empty(), "a replay finishes only after it has committed every record");
   return views_ ? views_->finish() : std::nullopt;
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/process/assertion.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
@@ -220,6 +221,7 @@ void end_equally(std::deque<replay>& shards, timestamp at) {
   for (const auto& s : shards) last.sequence = std::max(last.sequence, s.end() - 1);
   for (auto& s : shards)
     if (s.end() <= last.sequence) s.take({std::make_shared<journal_record>(last)});
+  for (const auto& s : shards) assert_that(s.end() == last.sequence + 1, "restored shards end at the same sequence");
 }
 
 std::uint64_t highest_number(const data_source& from, std::string_view key) {
@@ -264,6 +266,7 @@ class conversion {
 
   conversion(const data_source& from, const system_declaration& system, const restore_target& upto, shard_id shards, const job_options& job)
       : from_(checked_and_cut(from, system)), system_(system), upto_(upto), job_(job) {
+    assert_that(!upto.time, "a time is resolved to an offset before it limits a restore");
     const auto is_rearranged = [&](const store* s) {
       const auto now = s->read();
       return has_placement_changed(*now, system) || has_split_changed(*now, system);
@@ -281,6 +284,7 @@ class conversion {
     const auto give = [&](batched_record one) {
       const auto& r = *one.record;
       const auto shard = one.shard;
+      assert_that(shard < change_.then, "each restored record belongs to a shard of the new data");
       groups_->take_new(r, shard);
       dead_letters_ = dead_letters_ + (r.dead_lettered ? 1 : 0) - r.dead_letters_removed.size();
       write(std::move(one));
