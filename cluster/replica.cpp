@@ -62,7 +62,7 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, sto
   auto now = state.read();
   const auto place = storage::read_state_position(*now);
   const auto row = now->get(table::applied, row_key), identity = now->get(table::applied, identity_key);
-  if (!place || place->stream == storage::private_stream || !row || !identity) return std::nullopt;
+  if (!place || place->stream == storage::no_stream || !row || !identity) return std::nullopt;
   found_replica found{*place, decode<replica_row>(*row), decode<replica_identity>(*identity)};
   now.reset();
   const auto stream = storage::resume_stream(state, found.place, parts.directory, parts.storage);
@@ -79,7 +79,7 @@ std::optional<found_replica> find_replica(const replica_dependencies& parts, sto
   return found;
 }
 
-// Moves the entries that an offline command has left in the log into the state. Throws storage_error if that log is missing.
+// Moves the entries that a store without a replica has left in the log into the state. Throws storage_error if that log is missing.
 void close_state_without_replica(const replica_dependencies& parts, std::shared_ptr<storage::store> state) {
   if (const auto place = storage::read_state_position(*state->read()); place && !place->closed)
     storage::make_logged_store(std::move(state), storage::log_directory_of(parts.directory), parts.storage).reset();
@@ -120,17 +120,6 @@ void commit_successor(const replica_dependencies& parts, storage::transaction& t
 
 }  // namespace
 
-std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts) {
-  if (!fs::exists(parts.directory / storage::data_file_name)) return nullptr;
-  auto state = parts.open_state(parts.directory);
-  const auto found = find_replica(with_node_log(parts), *state);
-  if (!found) return nullptr;
-  std::vector<log_entry> behind;
-  for (const auto& e : found->entries)
-    behind.push_back({found->place.stream, e.term, e.index, e.kind == entry_kind::data ? std::string_view(e.payload) : std::string_view()});
-  return storage::make_store_to_read(std::move(state), found->place, behind, parts.storage);
-}
-
 std::optional<replica_row> read_replica_row(const storage::snapshot& state) {
   const auto row = state.get(table::applied, row_key);
   return row ? std::optional(decode<replica_row>(*row)) : std::nullopt;
@@ -149,7 +138,7 @@ void make_replica(const replica_dependencies& parts, const members& who, std::st
                         "There is data in " + parts.directory.string() + "; a joining replica needs an empty directory.");
   if (has_data) close_state_without_replica(with_node_log(parts), state);
   const auto index = joins ? 0 : std::max<std::uint64_t>(place ? storage::read_state_position(*state->read())->index : 0, 1);
-  const std::uint64_t term = joins ? 0 : storage::standalone_term;
+  const std::uint64_t term = joins ? 0 : storage::first_term;
   const auto log = with_node_log(parts).storage.node_log;
   log->discard(storage::log_directory_of(parts.directory));
   const auto stream = log->add_stream(index, {encode(ballot{term, 0, index}), {}});

@@ -116,10 +116,6 @@ void make_successor(const replica_dependencies& parts);
 void make_empty_successor(const replica_dependencies& parts, std::uint64_t cluster,
                           const std::function<void(storage::transaction&)>& first);
 
-/// Opens a stopped replica read-only, with its whole log, whose last entries may be uncommitted. Returns nullptr if the directory has no
-/// replica. Throws storage_error as the replica would.
-std::unique_ptr<storage::store> read_replica(const replica_dependencies& parts);
-
 /// Nothing: the state is not a replica's.
 std::optional<replica_row> read_replica_row(const storage::snapshot& state);
 

@@ -19,7 +19,8 @@ inline constexpr const char* replaced_directory_name = "replaced";
 /// The log's options, including those derived from the other options.
 logged_options log_options_of(const node_store_options& options);
 
-/// Opens or creates the store of a data directory. Throws storage_error as open_lmdb and make_logged_store do.
+/// Opens or creates the store of a shard without a replica, for offline commands, test rigs and benchmarks. Throws storage_error as
+/// open_lmdb and make_logged_store do.
 std::unique_ptr<store> open_node_store(const std::filesystem::path& directory, node_store_options options);
 
 /// Opens only the state store, without the log. Throws storage_error as open_lmdb does.

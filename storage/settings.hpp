@@ -67,7 +67,7 @@ struct logged_options {
   std::uint64_t memory_bytes_max = 128ULL << 20U;  ///< of both memtables
   std::uint64_t snapshot_bytes_max = 1ULL << 30U;  ///< flushed while one snapshot is read; at least 2 × memory_bytes_max
   bool flush_in_background = true;                 ///< on a background thread; false: inside the triggering commit
-  /// For a restore: commits are not logged. A crash, or a failed flush at the close, loses the latest ones; so reopen it, and look.
+  /// For offline commands: commits are not logged, and each flush leaves a closed state. A crash or a failed flush loses the latest ones.
   bool skips_log = false;
   /// Called on the flushing thread, with the reason, when a flush runs out of space. The flush is retried later.
   std::function<void(const std::string&)> on_disk_full;
@@ -77,8 +77,8 @@ struct logged_options {
   std::function<std::shared_ptr<store>(const std::filesystem::path&)> open_copy;
   purge_options purge;
   std::shared_ptr<commit_buffer> recent_commits;      ///< gets each commit, also those that are replayed; may be null
-  std::shared_ptr<shared_log> node_log;               ///< null: the store has a log of its own
-  std::shared_ptr<process::loop_pool> flush_threads;  ///< null: likewise. See make_flush_threads()
+  std::shared_ptr<shared_log> node_log;               ///< null: the store opens the log of its directory
+  std::shared_ptr<process::loop_pool> flush_threads;  ///< null: it has its own. See make_flush_threads()
 };
 
 struct node_store_options {

@@ -10,6 +10,7 @@
 #include "actors/execution/clock.hpp"
 #include "app/commands/recovery.hpp"
 #include "app/commands/served_system.hpp"
+#include "app/commands/shard_sources.hpp"
 #include "app/module/module_list.hpp"
 #include "cluster/member/member.hpp"
 #include "cluster/transport/development_certificates.hpp"
@@ -30,6 +31,7 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
+#include "storage/kv/logged/logged_store.hpp"
 #include "storage/maintenance/page_damage.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/maintenance/upgrade_report.hpp"
@@ -43,10 +45,12 @@ namespace {
 
 storage::job_options on_all_cores() { return {storage::progress_to_stderr, process::available_cores()}; }
 
-// All is read anyway: a filter would save nothing.
+// All is read anyway: a filter would save nothing. No command writes a log, so whatever it leaves behind is a closed state, which a node
+// adopts at its next start.
 storage::node_store_options store_options_of(const config::values& v) {
   auto o = config::settings_of(v).store;
   o.filter_bytes = 0;
+  o.log.skips_log = true;
   o.log.new_log_id = process::random_number();
   return o;
 }
@@ -68,11 +72,33 @@ storage::node_store_options to_restore(const config::values& v, shard_id shards)
 storage::node_store_options to_replay(const config::values& v, shard_id shards) {
   auto o = to_restore(v, shards);
   o.filter_bytes = config::settings_of(v).store.filter_bytes;  // views search for rows that are not there yet
-  o.log.skips_log = true;
   const auto factor = std::max<shard_id>(4 / shards, 1);
   for (auto* const bytes : {&o.log.flush_bytes, &o.log.memory_bytes_max, &o.log.snapshot_bytes_max}) *bytes *= factor;
   return o;
 }
+
+// Changes the shards of a stopped node. A change is durable only after a flush, which reports its failure to a callback.
+class shard_writer {
+ public:
+  explicit shard_writer(const config::values& v) : options_(store_options_of(v)) {
+    options_.state.must_exist = true;
+    options_.log.flush_in_background = false;
+    options_.log.purge.on_error = options_.log.on_disk_full = options_.log.on_failure = [this](const std::string& why) { error_ = why; };
+  }
+  shard_writer(const shard_writer&) = delete;
+  shard_writer& operator=(const shard_writer&) = delete;
+
+  std::unique_ptr<storage::store> open(const std::filesystem::path& shard) const { return storage::open_node_store(shard, options_); }
+  /// Throws storage_error (io) if this flush, an earlier one or a purge has failed.
+  void flush(storage::store& shard) const {
+    shard.trim();
+    if (!error_.empty()) throw storage::storage_error(storage::storage_errc::io, error_);
+  }
+
+ private:
+  storage::node_store_options options_;
+  std::string error_;
+};
 
 // Closing a store does not report that its last flush has failed.
 void require_restored(const std::filesystem::path& shard, const config::values& v) {
@@ -147,6 +173,7 @@ void hand_to_microservices(const std::vector<std::filesystem::path>& shards, con
   const auto count = static_cast<shard_id>(shards.size());
   const auto directory = shards.front().parent_path();
   for (shard_id s = 0; s < count; ++s) {
+    storage::make_private_directories(storage::log_directory_of(shards[s]));  // it moves with the shard
     auto parts = cluster::replica_dependencies_of(shards[s], to_restore(v, count));
     parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
     cluster::make_replica(parts, {{parts.consensus.id}});
@@ -177,6 +204,9 @@ void add_formats_of_source(system_declaration& system, module_list modules, cons
 
 using storage::lacks_replica;
 
+// It has no data, and does not say that other nodes have them.
+bool is_empty_shard(const std::filesystem::path& shard) { return lacks_replica(shard) && !storage::no_replica_marker.exists(shard); }
+
 // The data directory that a shard is verified in.
 struct shard_place {
   const storage::shard_set* all = nullptr;  // null: the shard is verified by itself
@@ -201,6 +231,19 @@ std::vector<std::filesystem::path> all_shards_in(const std::filesystem::path& di
         missing->filename().string() +
         " of such a node in its place, with a copy of that node's `log` directory in it, while that node is stopped; or take a backup.");
   return all;
+}
+
+// The log of a replica with peers may end with entries that were never committed. A backup is closed, and has no log.
+std::unique_ptr<storage::store> open_committed(const storage::shard_set& all, std::size_t shard, const config::values& v) {
+  auto data = all.open_source(shard, to_read(v));
+  const auto now = data->read();
+  if (has_peers(*now) && !storage::read_state_position(*now).value().closed)
+    throw storage::storage_error(
+        storage::storage_errc::unsupported,
+        with_program_name(
+            "This data is a cluster replica, whose latest entries may not be committed. Run 'crema backup' while its cluster runs, and "
+            "use that backup. If most nodes are permanently lost, run 'crema recover'."));
+  return data;
 }
 
 void require_no_data(const std::filesystem::path& shard) {
@@ -238,19 +281,17 @@ std::string read_erasure_lists(const storage::shard_set& backup, const std::file
 
 void repeat_erasures(const std::vector<std::filesystem::path>& shards, const config::values& v, const system_declaration& system,
                      const storage::erasures_by_id& erasures, timestamp now) {
-  std::string error;
-  auto options = store_options_of(v);
-  options.log.flush_in_background = options.log.log.ahead = false;
-  options.log.purge.on_error = options.log.on_disk_full = options.log.on_failure = [&error](const std::string& why) { error = why; };
+  shard_writer writer(v);
   std::vector<std::unique_ptr<storage::store>> stores;
   stores.reserve(shards.size());
-  for (const auto& shard : shards) stores.push_back(storage::open_node_store(shard, options));
+  for (const auto& shard : shards) stores.push_back(writer.open(shard));
   const storage::data_target restored(stores);
   if (const auto left = storage::restore_erasures(restored, system, erasures, now); left > 0)
     std::cout << "erasures that the node completes after its start: " << left << with_program_name("; see: crema forget --list\n");
-  for (const auto& s : stores)
-    while (!storage::continue_purge(*s))
-      if (!error.empty()) throw storage::storage_error(storage::storage_errc::io, error);
+  for (const auto& s : stores) {
+    while (!storage::continue_purge(*s)) writer.flush(*s);
+    writer.flush(*s);
+  }
 }
 
 // Read-only verification must work on read-only media. A missing directory is a typing mistake, not a new store.
@@ -261,35 +302,31 @@ int verify_shard(const system_catalog& systems, const cli::verify_options& optio
     return report.clean() ? cli::ok : cli::failed;
   };
   if (const auto pages = storage::inspect_pages(directory); pages && !pages->sound()) return say(storage::report_of(*pages));
-  auto store_options = to_read(options.settings);
-  store_options.state.must_exist = true;
-  if (const auto replica = cluster::read_replica(cluster::replica_dependencies_of(directory, store_options))) {
+  auto store = storage::open_node_store(directory, to_read(options.settings));
+  if (has_peers(*store->read())) {
     if (options.rebuild_views)
       throw storage::storage_error(storage::storage_errc::unsupported,
                                    "This data belongs to a cluster node, so its views cannot be rebuilt locally; verify without "
                                    "--rebuild-views.");
-    check_place(place, *replica);
-    return say(storage::verify(*replica, system_of_data(systems, options.system, *replica), on_all_cores()));
+  } else if (place.all != nullptr) {
+    for (const auto& other : place.all->directories())  // a node without peers has all shards
+      if (is_empty_shard(other)) storage::throw_format_error(other.string() + " is empty" + storage::recovery_advice());
   }
-  for (const auto& other :
-       place.all != nullptr ? place.all->directories() : std::vector<std::filesystem::path>())  // a standalone node has all shards
-    if (lacks_replica(other) && !storage::no_replica_marker.exists(other))
-      storage::throw_format_error(other.string() + " is empty" + storage::recovery_advice());
-  store_options.state.read_only = !options.rebuild_views;
-  const auto store = storage::open_node_store(directory, store_options);
   check_place(place, *store);
   const auto system = system_of_data(systems, options.system, *store);
-  return say(options.rebuild_views ? storage::rebuild_and_verify(*store, system, on_all_cores())
-                                   : storage::verify(*store, system, on_all_cores()));
+  if (!options.rebuild_views) return say(storage::verify(*store, system, on_all_cores()));
+  store.reset();
+  shard_writer writer(options.settings);
+  const auto rebuilt = writer.open(directory);
+  const auto report = storage::rebuild_and_verify(*rebuilt, system, on_all_cores());
+  writer.flush(*rebuilt);
+  return say(report);
 }
 
 // It prints nothing as JSON unless there is a fault, so that a sound directory has one document for each shard.
 int verify_across_shards(const system_catalog& systems, const cli::verify_options& options, const storage::shard_set& all) {
   std::vector<std::unique_ptr<storage::store>> shards;
-  for (const auto& directory : all.directories()) {
-    auto replica = cluster::read_replica(cluster::replica_dependencies_of(directory, to_read(options.settings)));
-    shards.push_back(replica ? std::move(replica) : all.open_source(shards.size(), to_read(options.settings)));
-  }
+  while (shards.size() < all.directories().size()) shards.push_back(all.open_source(shards.size(), to_read(options.settings)));
   const auto system = system_of_data(systems, options.system, with_latest_declaration(shards));
   const auto report = storage::verify_across_shards(storage::data_source(shards), system, on_all_cores());
   if (options.json) {
@@ -327,7 +364,7 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   bool is_safe_to_copy = true;
   for (const auto& shard : all_shards_in(options.backup)) {
     if (!storage::require_readable(shard, target.sequence)) is_safe_to_copy = false;
-    from.push_back(all.open_source(from.size(), to_read(options.settings)));
+    from.push_back(open_committed(all, from.size(), options.settings));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
   auto as_stored = system;
@@ -391,7 +428,7 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
   for (const auto& shard : all_shards_in(options.backup)) {
     if (const auto pages = storage::inspect_pages(shard); pages && !pages->sound())
       throw storage::storage_error(storage::storage_errc::corrupt, with_program_name("these data are damaged; see: crema verify"));
-    from.push_back(all.open_source(from.size(), to_read(options.settings)));
+    from.push_back(open_committed(all, from.size(), options.settings));
   }
   auto system = system_of_backup(systems, options.system, *from.front()->read());
   storage::split_as_stored(system, *with_latest_declaration(from).read());
@@ -435,6 +472,8 @@ int verify_directory(const system_catalog& systems, const cli::verify_options& o
   if (std::filesystem::exists(directory / storage::data_file_name)) return verify_shard(systems, options, directory, {});
   int result = cli::ok;
   const storage::shard_set all(directory);
+  if (std::ranges::all_of(all.directories(), is_empty_shard))
+    storage::throw_format_error(all.directories().front().string() + " is empty" + storage::recovery_advice());
   for (std::size_t s = 0; s < all.directories().size(); ++s) {
     const auto& shard = all.directories()[s];
     if (!options.json) std::cout << shard.filename().string() << (lacks_replica(shard) ? ": on other nodes\n" : ": ");

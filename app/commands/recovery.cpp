@@ -112,7 +112,7 @@ bool accepts_connections(const std::string& address) {
   return false;
 }
 
-bool is_replica_source(const shard_source& s) { return s.data && cluster::has_joined_cluster(*s.data->read()); }
+bool is_cluster_source(const shard_source& s) { return s.data && has_peers(*s.data->read()); }
 
 class shard_recovery {
  public:
@@ -205,7 +205,7 @@ class shard_recovery {
     system_ = systems_.find(std::string(sample->data->read()->get(storage::table::meta, "system").value_or("")));
     storage::split_as_stored(system_, *with_latest_split(sample)->data->read());
     count_ = storage::read_shard_position(*sample->data->read()).shards;
-    is_cluster_ = is_replica_source(*sample);
+    is_cluster_ = is_cluster_source(*sample);
     for (const auto& [shard, own] : own_)
       if (own.data) require_layout(own, shard);
     if (backup_ && own_[0].data) require_same_history();
@@ -214,9 +214,12 @@ class shard_recovery {
 
   void require_layout(const shard_source& s, shard_id shard) const {
     const auto now = s.data->read();
-    const auto name = s.directory.parent_path() == work_ ? "the backup" : s.directory.string();
+    const bool is_backup = s.directory.parent_path() == work_;
+    const auto name = is_backup ? "the backup" : s.directory.string();
+    // A cluster may have grown from one node since its backup, or shrunk to one.
+    const bool has_fitting_members = is_cluster_ ? cluster::has_joined_cluster(*now) : is_backup || !has_peers(*now);
     storage::require_shard_position(*now, {shard, count_}, name);
-    if (now->get(storage::table::meta, "system") != system_.name || is_replica_source(s) != is_cluster_ ||
+    if (now->get(storage::table::meta, "system") != system_.name || !has_fitting_members ||
         (storage::stored_digest(*now) != 0 && storage::has_split_changed(*now, system_)))
       storage::throw_format_error(name + " is of another system, cluster or split into microservices than " + directory_.string());
   }
@@ -325,7 +328,8 @@ class shard_recovery {
     const auto of_stored = stored.lineage(), of_own = own.lineage();
     if (std::ranges::count(of_stored, of_own.back()) == 0 && std::ranges::count(of_own, of_stored.back()) == 0) refuse_other_history();
     if (of_stored.back() != of_own.back()) return std::ranges::count(of_stored, of_own.back()) > 0;
-    return stored.term > own.term || stored.index > own.index ||
+    // Terms are compared only in a cluster, since a node without peers may begin them anew.
+    return (is_cluster_ && stored.term > own.term) || stored.index > own.index ||
            !storage::read_lineage(*own.data->read()).contains(storage::read_lineage(*stored.data->read()).last());
   }
 
@@ -368,7 +372,7 @@ class shard_recovery {
 
   // By node name. If the members have changed since the data file was written, each node that may have a replica counts.
   cluster::node_rows voters_of(shard_id shard, const shard_source& s) const {
-    if (!is_replica_source(s)) return {};
+    if (!is_cluster_source(s)) return {};
     const auto now = s.data->read();
     const auto voters = cluster::read_replica_row(*now).value().who.voters;
     auto nodes = cluster::read_nodes(*now);
@@ -397,8 +401,7 @@ class shard_recovery {
   bool can_open(const shard_source& own) const try {
     auto options = settings_.store;
     options.state.read_only = true;
-    return own.data && (cluster::read_replica(cluster::replica_dependencies_of(own.directory, options)) ||
-                        storage::open_node_store(own.directory, options));
+    return own.data && storage::open_node_store(own.directory, options);
   } catch (const storage::storage_error& e) {
     if (e.code() != storage::storage_errc::corrupt) throw;
     return false;
@@ -414,7 +417,8 @@ class shard_recovery {
              std::ssize(voters);
     };
     if (can_open(own) && !(is_shared(shard) && can_be_spared())) {
-      is_log_needed_ = is_log_needed_ || !storage::read_state_position(*own.data->read()).value().closed;
+      // Among peers, even a closed replica needs the ballot in its log.
+      is_log_needed_ = is_log_needed_ || is_cluster_ || !storage::read_state_position(*own.data->read()).value().closed;
       return;
     }
     const auto name = describe_shard(system_, {shard, count_});
@@ -461,7 +465,8 @@ class shard_recovery {
 
   system_declaration system_;
   shard_id count_ = 0;
-  bool is_cluster_ = false, is_new_directory_ = false;
+  bool is_cluster_ = false;  // the node has peers
+  bool is_new_directory_ = false;
 
   std::map<shard_id, shard_source*> chosen_;     // null: it begins empty
   std::map<shard_id, std::uint64_t> set_aside_;  // their cluster ids; 0: not known

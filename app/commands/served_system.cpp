@@ -168,8 +168,9 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   if (s.recent_commits.empty()) return nullptr;
   std::vector<offsite::continuous_backup::source> shards;
   for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
-    shards.push_back(
-        {s.runs->host(shard).state(), *s.recent_commits[shard], directory, [&s, shard] { return s.runs->is_confirmed_leader(shard); }});
+    // Without peers, no other node can lead. So the backup begins at once, and gets the last commits even of a very short run.
+    const auto leads = [&s, shard] { return s.settings.cluster.is_standalone() || s.runs->is_confirmed_leader(shard); };
+    shards.push_back({s.runs->host(shard).state(), *s.recent_commits[shard], directory, leads});
     ++shard;
   }
   // A node that has yet to bootstrap a shard must not take the new history for one to restore.

@@ -2,6 +2,7 @@
 
 #include "app/backup/continuous_backup.hpp"
 #include "app/commands/offline.hpp"
+#include "cluster/host/membership.hpp"
 #include "cluster/replica.hpp"
 #include "core/base/process/process.hpp"
 #include "core/encoding/json.hpp"
@@ -44,6 +45,13 @@ std::vector<std::uint64_t> shard_source::lineage() const {
   return all;
 }
 
+bool has_peers(const storage::snapshot& shard) {
+  const auto row = cluster::read_replica_row(shard);
+  if (!row) return false;
+  const bool is_alone = !row->who.voters.empty() && cluster::is_only_member(row->who, row->who.voters.front());
+  return !is_alone || cluster::read_nodes(shard).size() > 1 || shard.get(storage::table::meta, "microservices");
+}
+
 shard_source read_own_shard(const std::filesystem::path& shard, const storage::node_store_options& options) try {
   const auto contents = storage::read_contents(shard);
   if (contents ? contents->state != storage::directory_state::whole : !std::filesystem::exists(shard / storage::data_file_name))
@@ -60,10 +68,9 @@ shard_source read_own_shard(const std::filesystem::path& shard, const storage::n
   own.index = place->index + log.entries.size();
   std::vector<storage::log_entry> behind;
   for (const auto& e : log.entries) {
-    const bool has_members = e.head.kind == storage::entry_kind::members;
-    own.has_older_members = own.has_older_members || has_members;
+    own.has_older_members = own.has_older_members || e.head.kind == storage::entry_kind::members;
     if (own.term != 0) own.term = e.head.term;
-    behind.push_back({place->stream, e.head.term, e.head.index, has_members ? std::string_view() : e.payload});
+    behind.push_back(e.view());
   }
   own.data = storage::make_store_to_read(std::move(state), *place, behind, storage::log_options_of(options));
   if (!storage::find_history(*own.data)) return unusable_source(shard, log.entries_lost > 0 ? log.damage : "");

@@ -29,6 +29,10 @@ struct shard_source {
   std::vector<std::uint64_t> lineage() const;
 };
 
+/// Whether this is a replica that shares its shard, or its system, with other nodes. If not, every entry of its log is committed, and no
+/// other node notices what an offline command does to it.
+bool has_peers(const storage::snapshot& shard);
+
 /// The data file in `shard` with the intact part of its log. Checks every page and value. Throws storage_error: locked, io.
 shard_source read_own_shard(const std::filesystem::path& shard, const storage::node_store_options& options);
 

@@ -93,8 +93,7 @@ shard_id stored_shard_count(const std::filesystem::path& directory, storage::nod
     const auto contents = storage::read_contents(of_shard);
     const bool is_unfinished = contents && !contents->several && contents->state == storage::directory_state::being_created;
     if (is_unfinished || !fs::exists(of_shard / storage::data_file_name)) continue;
-    auto data = read_replica(replica_dependencies_of(of_shard, store));
-    if (!data) data = storage::open_node_store(of_shard, store);
+    const auto data = storage::open_node_store(of_shard, store);
     const auto now = data->read();
     if (now->get(storage::table::meta, "format")) return storage::read_shard_position(*now).shards;
     is_used = is_used || has_joined_cluster(*now);

@@ -132,7 +132,8 @@ TEST_CASE("replicas: an acknowledged change survives a power cut on a majority")
   for (const replica_id id : {1U, 2U}) {
     auto parts = t.parts_of(id);
     parts.storage.log.read_only = true;
-    const auto stopped = read_replica(parts);
+    const auto stopped =
+        storage::make_logged_store(parts.open_state(parts.directory), storage::log_directory_of(parts.directory), parts.storage);
     CHECK(stopped->read()->get(storage::table::state, "b") == "later");
   }
 }

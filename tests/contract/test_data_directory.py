@@ -119,7 +119,7 @@ def test_the_directory_of_a_single_shard_is_only_verified(make_node, tmp_path):
     node.stop()
     node.data /= "shard-0"
     for error in (refused(node), run("recover", "--data", node.data).stderr, run("restore", node.data, "--data", tmp_path / "restored").stderr):
-        assert f"{node.data} is the directory of a single shard" in error
+        assert "is the directory of a single shard" in error
     run_ok("verify", "--data", node.data)
 
 

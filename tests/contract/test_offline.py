@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from crema import Node, await_path, barrier, place, run
+from crema import Node, await_path, barrier, place, run, run_ok, total
 from erasure import unpack
 
 
@@ -141,6 +141,20 @@ def test_what_is_derived_and_damaged_is_made_anew_by_a_restore(data, tmp_path):
         if restored == 3:
             break
     assert restored > 0, tried
+
+
+def test_a_killed_node_is_restored_and_its_views_are_rebuilt_with_all_of_its_log(make_node):
+    node, restored = make_node(), make_node(started=False)
+    for _ in range(5):
+        place(node)
+    node.kill9()
+    run_ok("restore", node.data, "--data", restored.data)
+    assert [entry.name for entry in restored.data.rglob("log")] == []
+    assert total(restored.start(), "orders") == 5
+    run_ok("verify", "--rebuild-views", "--data", node.data)
+    place(node.start())  # its old stream is still in the log
+    node.kill9()
+    assert total(node.start(), "orders") == 6
 
 
 def test_a_damaged_log_is_refused_and_replaced_only_when_told_to(tmp_path):

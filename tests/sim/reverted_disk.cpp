@@ -50,7 +50,10 @@ void microservice_disks::recover() {
     const auto to = made / storage::name_of_shard(shard);
     storage::make_private_directories(to);
     if (!shards_.contains(shard)) continue;
-    cluster::read_replica(cluster::replica_dependencies_of(directory / to.filename(), options))->copy_to(to, {});
+    const auto from = directory / to.filename();
+    auto reading = storage::log_options_of(options);
+    reading.log.read_only = true;
+    storage::make_logged_store(storage::open_state_store(from, options), storage::log_directory_of(from), reading)->copy_to(to, {});
     storage::write_contents(to, {false, storage::directory_state::whole, {}});
     {
       const auto state = storage::open_state_store(to, options);

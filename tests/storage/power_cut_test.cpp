@@ -163,6 +163,12 @@ std::uint64_t operations_of_play() {
   return operations;
 }
 
+std::uint64_t operations_to_create() {
+  scratch_disk d;
+  open_store(d.root / "data").reset();
+  return d.disk->operations();
+}
+
 std::string told(const rows& found, const outcome& o) {
   std::string text = std::to_string(o.acknowledged) + " commits were acknowledged, and what is there is ";
   for (std::size_t n = 0; n <= commits().size(); ++n)
@@ -244,7 +250,8 @@ TEST_CASE("power cut: given one at any operation, then every acknowledged commit
 
 TEST_CASE("power cut canary: a disk whose syncs do nothing is found") {
   int found = 0;
-  for (std::uint64_t n = 20; n < 50; ++n) {
+  const auto first = operations_to_create();
+  for (auto n = first; n < first + 30; ++n) {
     scratch_disk d;
     d.disk->ignore_syncs();
     d.disk->cut_power_at(n);
@@ -256,12 +263,7 @@ TEST_CASE("power cut canary: a disk whose syncs do nothing is found") {
 }
 
 TEST_CASE("power cut: given one cut while a directory is created and another during recovery, then it opens as new") {
-  std::uint64_t to_open = 0;
-  {
-    scratch_disk d;
-    open_store(d.root / "data").reset();
-    to_open = d.disk->operations();
-  }
+  const auto to_open = operations_to_create();
   for (std::uint64_t n = 1; n <= to_open; ++n)
     for (std::uint64_t more = 1; more <= to_open; more += 2) {
       CAPTURE(n, more);

@@ -76,7 +76,9 @@ void shared_log::purge_unclaimed() {
 void shared_log::discard(const std::filesystem::path& log_directory) {
   const lock_guard lock(writing_);
   if (!std::filesystem::exists(log_directory) || (log_ && std::filesystem::equivalent(log_directory, directory_))) return;
-  std::filesystem::remove_all(log_directory);
+  std::error_code error;
+  std::filesystem::remove_all(log_directory, error);
+  if (error) throw_file_error("remove", log_directory, error.value());
   sync_path(log_directory.parent_path());
 }
 

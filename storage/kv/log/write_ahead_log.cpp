@@ -351,6 +351,7 @@ class segmented_log final : public write_ahead_log {
   }
 
   std::uint64_t begin_purge() override {
+    if (directory_.empty()) return 1;  // no_log() has nothing to remove
     unique_lock lock(compacting_);
     const auto purge = purged_below_ = supply_.value().set_recycling(false);
     lock.unlock();
@@ -359,6 +360,7 @@ class segmented_log final : public write_ahead_log {
   }
 
   bool finish_purge(std::uint64_t purge) override {
+    if (directory_.empty()) return true;
     drop_released_segments();
     unique_lock in_use(mutex_);
     if (segments_.front().number < purge) return false;

@@ -224,7 +224,7 @@ void flusher::note_failure(const std::exception& e) {
 }
 
 void flusher::write_state(const memtable& what, bool closed) const {
-  flush_to_store(*state_, {&what, what.published()}, {stream_.log, what.published(), closed, 0, stream_.number});
+  flush_to_store(*state_, {&what, what.published()}, {stream_.log, what.published(), closed || options_.skips_log, 0, stream_.number});
 }
 
 void flusher::close(bool without_log) {

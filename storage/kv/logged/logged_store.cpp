@@ -111,72 +111,37 @@ class merged_snapshot final : public snapshot {
   std::unique_ptr<snapshot> below_;
 };
 
-// The commit order of a standalone node: every log entry is committed.
-class own_order final : public commit_order {
+// The commit order of a store that no replica owns: a direct append to the shared log. A serving node never uses it.
+class direct_order final : public commit_order {
  public:
-  own_order(write_ahead_log& log, std::uint16_t stream, flusher& memory, const logged_options& options)
-      : log_(log),
-        node_log_(options.node_log.get()),
-        stream_(stream),
-        memory_(memory),
-        skips_log_(options.skips_log),
-        recent_(options.recent_commits),
-        index_(memory.now()->active->published()) {}
+  direct_order(std::uint16_t stream, flusher& memory, const logged_options& options)
+      : stream_(stream), memory_(memory), options_(options), index_(memory.now()->active->published()) {}
 
   void commit(std::string_view changes) override {
-    begin(changes);
-    process::wake_batch::flush();
-    if (!skips_log_) node_log_ != nullptr ? node_log_->sync() : log_.sync();
-    end(changes);
-  }
-
-  bool try_commit(std::string_view changes, const waker& wake) override {
-    if (node_log_ == nullptr) {
-      commit(changes);
-      return true;
-    }
-    if (ticket_ == 0) begin(changes);
-    if (!node_log_->is_durable(ticket_, wake)) return false;
-    end(changes);
-    return true;
-  }
-
-  /// The state store knows that there are commits which it does not have.
-  bool noted() const noexcept { return noted_; }
-
- private:
-  void begin(std::string_view changes) {
     memory_.wait_for_memory();
     if (std::exchange(broken_, true))
       throw storage_error(
           storage_errc::io,
           with_program_name("An earlier commit failed, so the state on disk is unknown; restart crema: it recovers from disk."));
-    const log_entry entry{stream_, standalone_term, index_ + 1, changes};
-    if (node_log_ != nullptr)
-      ticket_ = node_log_->append(entry);
-    else if (!skips_log_)
-      log_.append(entry);
-  }
-
-  void end(std::string_view changes) {
-    ticket_ = 0;
-    if (!std::exchange(noted_, true) && !skips_log_) memory_.note_open();
+    if (!options_.skips_log) {
+      options_.node_log->append({stream_, first_term, index_ + 1, changes});
+      process::wake_batch::flush();
+      options_.node_log->sync();
+      if (!std::exchange(noted_, true)) memory_.note_open();
+    }
     memory_.take(++index_, changes);
-    if (recent_) recent_->add(changes);
+    if (options_.recent_commits) options_.recent_commits->add(changes);
     broken_ = false;
     memory_.look();
   }
 
-  write_ahead_log& log_;
-  shared_log* const node_log_;
+ private:
   const std::uint16_t stream_;
   flusher& memory_;
-  const bool skips_log_;
-  const std::shared_ptr<commit_buffer> recent_;
-  std::uint64_t index_;            // of the last commit
-  shared_log::ticket ticket_ = 0;  // of the one in progress
-  bool noted_ = false;
-  bool broken_ = false;  // one failed on its way to the log
+  const logged_options& options_;
+  std::uint64_t index_;  // of the last commit
+  bool noted_ = false;   // the state store knows that it needs the log
+  bool broken_ = false;  // a commit failed on its way to the log
 };
 
 // What a transaction needs of its store.
@@ -305,7 +270,7 @@ void complete_copy(store& copy, const layers& over, std::uint64_t log_id) {
 
 class logged_store final : public replica_store {
  public:
-  /// `order`: of a replica's commits; null: a standalone node.
+  /// `order`: of a replica's commits; null: direct_order.
   logged_store(std::shared_ptr<store> state, std::shared_ptr<write_ahead_log> log, stream_id stream, std::shared_ptr<memtable> active,
                const logged_options& options, commit_order* order)
       : state_(std::move(state)),
@@ -313,16 +278,16 @@ class logged_store final : public replica_store {
         stream_(stream),
         options_(with_threads(options)),
         memory_(state_, log_, stream, std::move(active), options_),
-        own_order_(*log_, stream.number, memory_, options_),
+        direct_order_(stream.number, memory_, options_),
         closes_without_log_(order == nullptr),
-        committing_{order == nullptr ? own_order_ : *order, memory_},
+        committing_{order == nullptr ? direct_order_ : *order, memory_},
         purger_({*this, *state_, *log_, stream.number, [this] { memory_.look(true); }, options_.flush_threads.get()},
                 options.log.read_only ? purge_options{} : options.purge) {}
 
   // Every acknowledged change is in the log. If this flush fails, the next open replays it.
   ~logged_store() override {
     purger_.stop();
-    const bool has_changed = own_order_.noted() || has_left_log_ || !memory_.now()->active->empty();
+    const bool has_changed = has_left_log_ || !memory_.now()->active->empty();
     if (options_.log.read_only || !state_->integrity_warning().empty()) return;
     try {
       const auto place = read_state_position(*state_->read());
@@ -414,7 +379,7 @@ class logged_store final : public replica_store {
   const stream_id stream_;
   const logged_options options_;
   flusher memory_;
-  own_order own_order_;
+  direct_order direct_order_;
   const bool closes_without_log_;
   bool has_left_log_ = false;
   committing committing_;
@@ -427,68 +392,22 @@ void require_nothing(const snapshot& state) {
       throw_format_error("The data file is not empty but names no write-ahead log. Restore a backup, or use another --data directory.");
 }
 
-[[noreturn]] void refuse_replica() {
-  throw storage_error(
-      storage_errc::unsupported,
-      with_program_name(
-          "This data is a cluster replica; only a node of that cluster can open it. Start it with --node and its other settings. For a "
-          "copy, run 'crema backup' while it runs. If most nodes are permanently lost, run 'crema recover'."));
-}
-
-// Replays the entries that the state lacks into a memtable.
-class log_replay {
- public:
-  log_replay(const state_position& place, memtable& into, commit_buffer* recent = nullptr) : place_(place), into_(into), recent_(recent) {
-    if (recent_ != nullptr) recent_->restart(place.index);
-  }
-
-  void take(const log_entry& entry) {
-    if (entry.kind != entry_kind::changes) refuse_replica();
-    last_ = entry.index;
-    if (entry.index <= place_.index) return;
+// The entries that the state lacks, as a memtable. A change of members has no changes of data.
+std::shared_ptr<memtable> replay(std::uint64_t applied, const std::vector<log_entry>& behind, commit_buffer* recent) {
+  const auto missing = std::make_shared<memtable>(applied);
+  if (recent != nullptr) recent->restart(applied);
+  for (const auto& entry : behind) {
+    const auto changes = entry.kind == entry_kind::changes ? entry.payload : std::string_view();
     try {
-      visit_changes(entry.payload, [&](const change& c) { into_.insert(c.where, c.key, c.value, entry.index); });
+      visit_changes(changes, [&](const change& c) { missing->insert(c.where, c.key, c.value, entry.index); });
     } catch (const decode_error& e) {
       throw storage_error(storage_errc::corrupt,
                           "Entry " + std::to_string(entry.index) + " of the log cannot be read: " + e.what() + recovery_advice());
     }
-    into_.publish(entry.index);
-    if (recent_ != nullptr) recent_->add(entry.payload);
+    missing->publish(entry.index);
+    if (recent != nullptr) recent->add(changes);
   }
-  // A flush follows a sync of what it writes, so the log never ends before the state.
-  void finish() const {
-    if (last_ != 0 && last_ < place_.index)
-      throw storage_error(storage_errc::corrupt, "The log ends with entry " + std::to_string(last_) + ", but the data has those up to " +
-                                                     std::to_string(place_.index) + ": the end of the log was lost" + recovery_advice());
-  }
-
- private:
-  const state_position place_;
-  memtable& into_;
-  commit_buffer* const recent_;
-  std::uint64_t last_ = 0;
-};
-
-// A log, and what it has that the state store does not.
-struct opened_log {
-  stream_id stream;
-  std::shared_ptr<memtable> missing;
-  std::shared_ptr<write_ahead_log> log;
-};
-
-opened_log open_behind(const state_position& place, const fs::path& directory, const logged_options& options) {
-  opened_log opened{{place.log_id, private_stream}, std::make_shared<memtable>(place.index), nullptr};
-  log_replay missing(place, *opened.missing, options.recent_commits.get());
-  opened.log = open_log(directory, options.log, [&](const log_entry& e) { missing.take(e); }, {{private_stream, place.index}});
-  missing.finish();
-  return opened;
-}
-
-// The state store records its log only when a commit depends on it, so that an unfinished directory stays unfinished until then.
-opened_log begin_log(const fs::path& directory, std::uint64_t index, const logged_options& options) {
-  if (options.log.read_only) return {{options.new_log_id, private_stream}, std::make_shared<memtable>(index), no_log()};
-  make_log(directory, options.new_log_id, options.log);
-  return open_behind({options.new_log_id, index, true}, directory, options);
+  return missing;
 }
 
 [[noreturn]] void refuse_log(const fs::path& directory) {
@@ -498,44 +417,19 @@ opened_log begin_log(const fs::path& directory, std::uint64_t index, const logge
                             " has no segment. The log holds the latest acknowledged changes, so put it back if you can" +
                             recovery_advice());
   throw storage_error(storage_errc::corrupt, "The log in " + directory.string() +
-                                                 " belongs to other data. Put the original log back if you can" + recovery_advice());
+                                                 " belongs to other data. Put the original log back if you can, or copy the `log` of the "
+                                                 "node that a shard came from into that shard's directory" +
+                                                 recovery_advice());
 }
 
-// A standalone shard's note is empty.
-opened_log open_in_node_log(store& state, const fs::path& data, const logged_options& options) {
-  auto& log = *options.node_log;
-  const auto stored = read_state_position(*state.read());
-  if (!stored) require_nothing(*state.read());
-  auto place = stored.value_or(state_position{.closed = true});
-  auto found = place.stream != private_stream ? resume_stream(state, place, data, options) : std::nullopt;
-  if (!found && !place.closed) refuse_log(place.stream == private_stream ? log_directory_of(data) : log.directory());
-  if (found && !found->note.empty()) refuse_replica();
-  if (!found) {
-    log.discard(log_directory_of(data));
-    place = state_position::in(log.add_stream(place.index, found.emplace()), place.index);
-  }
-  opened_log opened{{place.log_id, place.stream}, std::make_shared<memtable>(place.index), log.segments()};
-  log_replay missing(place, *opened.missing, options.recent_commits.get());
-  for (const auto& e : found->entries) missing.take(e.view());
-  return opened;
-}
-
-opened_log open_or_begin(const snapshot& state, const fs::path& directory, const logged_options& options) {
-  const auto place = read_state_position(state);
-  if (!place) {
-    require_nothing(state);
-    return begin_log(directory, 0, options);
-  }
-  if (!place->closed) {
-    if (id_of_log(directory) != place->log_id) refuse_log(directory);
-    return open_behind(*place, directory, options);
-  }
-  try {
-    if (place->stream == private_stream && id_of_log(directory) == place->log_id) return open_behind(*place, directory, options);
-  } catch (const storage_error& e) {
-    if (e.code() != storage_errc::corrupt) throw;
-  }
-  return begin_log(directory, place->index, options);  // whatever log is there, it is not needed
+// A closed state needs no log, so its stream may be missing or damaged.
+std::optional<stream_contents> find_stream(store& state, state_position& place, const fs::path& data, const logged_options& options) try {
+  auto found = place.stream != no_stream ? resume_stream(state, place, data, options) : std::nullopt;
+  if (!found && !place.closed) refuse_log(options.node_log->directory());
+  return found;
+} catch (const storage_error& e) {
+  if (e.code() != storage_errc::corrupt || !place.closed) throw;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -575,14 +469,36 @@ std::shared_ptr<process::loop_pool> make_flush_threads(std::size_t count) {
       process::loop_pool::options{.name = "flusher", .threads = count, .step_time_max = flush_time_max, .is_background = true});
 }
 
-// Where no node runs, a shard that was not closed still needs its node's log.
 std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const fs::path& directory, const logged_options& given) {
-  const auto place = read_state_position(*state->read());
+  const auto stored = read_state_position(*state->read());
+  if (!stored) require_nothing(*state->read());
+  auto place = stored.value_or(state_position{.closed = true});
   const auto data = directory.parent_path();
-  const auto options = place && place->stream != private_stream && !place->closed ? with_node_log(given, data) : given;
-  auto opened = options.node_log ? open_in_node_log(*state, data, options) : open_or_begin(*state->read(), directory, options);
-  return std::make_unique<logged_store>(std::move(state), std::move(opened.log), opened.stream, std::move(opened.missing), options,
-                                        nullptr);
+  const bool appends = !given.log.read_only && !given.skips_log;
+
+  auto options = given;
+  const auto use_log_in = [&](const fs::path& log_directory) {
+    auto of_log = given.log;
+    of_log.read_only = !appends;
+    if (!given.node_log) options.node_log = std::make_shared<shared_log>(log_directory, of_log, given.new_log_id);
+  };
+  use_log_in(appends && place.closed ? directory : find_log_directory(data));
+  const auto found = find_stream(*state, place, data, options);
+  if (appends && found && !found->note.empty())
+    throw storage_error(storage_errc::unsupported, "The data in " + data.string() + " is a replica; only its node appends to its log.");
+  // The state records a new stream only when a commit depends on it, so that an unfinished directory stays unfinished until then.
+  if (appends && !found) {
+    use_log_in(directory);  // closes the old log, which is not needed
+    options.node_log->discard(directory);
+    place = state_position::in(options.node_log->add_stream(place.index, {}), place.index);
+  }
+
+  std::vector<log_entry> behind;
+  for (std::size_t i = 0; found && i < found->entries.size(); ++i) behind.push_back(found->entries[i].view());
+  auto missing = replay(place.index, behind, options.recent_commits.get());
+  const auto stream = appends ? stream_id{place.log_id, place.stream} : stream_id{given.new_log_id, no_stream};
+  auto segments = appends ? options.node_log->segments() : std::shared_ptr(no_log());
+  return std::make_unique<logged_store>(std::move(state), std::move(segments), stream, std::move(missing), options, nullptr);
 }
 
 void apply_commits(store& copy, const std::vector<std::string>& commits) {
@@ -605,9 +521,7 @@ std::unique_ptr<replica_store> make_replica_store(std::shared_ptr<store> state, 
 std::unique_ptr<store> make_store_to_read(std::shared_ptr<store> state, const state_position& place, const std::vector<log_entry>& behind,
                                           logged_options options) {
   options.log.read_only = true;
-  auto missing = std::make_shared<memtable>(place.index);
-  log_replay all(place, *missing);
-  for (const auto& e : behind) all.take(e);
+  auto missing = replay(place.index, behind, nullptr);
   return std::make_unique<logged_store>(std::move(state), no_log(), stream_id{place.log_id, place.stream}, std::move(missing), options,
                                         nullptr);
 }
@@ -620,8 +534,8 @@ std::optional<state_position> read_state_position(const snapshot& state) try {
   place.log_id = in.fixed64();
   place.index = in.fixed64();
   place.closed = in.byte() != 0;
-  if (!in.done()) place.copy_of = in.fixed64();
-  if (!in.done()) place.stream = static_cast<std::uint16_t>(in.varint());
+  place.copy_of = in.fixed64();
+  place.stream = static_cast<std::uint16_t>(in.varint());
   return place;
 } catch (const decode_error& e) {
   throw storage_error(storage_errc::corrupt,
@@ -633,8 +547,8 @@ void put_state_position(transaction& state, const state_position& place) {
   wire::put_fixed64(bytes, place.log_id);
   wire::put_fixed64(bytes, place.index);
   bytes.push_back(place.closed ? '\1' : '\0');
-  if (place.copy_of != 0 || place.stream != private_stream) wire::put_fixed64(bytes, place.copy_of);
-  if (place.stream != private_stream) wire::put_varint(bytes, place.stream);
+  wire::put_fixed64(bytes, place.copy_of);
+  wire::put_varint(bytes, place.stream);
   state.put(table::applied, place_key, bytes);
 }
 

@@ -13,7 +13,7 @@
 // A backup is a copy of the state store plus the memtables.
 //
 // Threads: see storage/store.hpp. One commit at a time.
-// In a cluster, the same store follows a replicated log: see replica_store.
+// On a node, a replica orders and applies the commits: see replica_store.
 #pragma once
 
 #include <cstdint>
@@ -31,10 +31,10 @@
 
 namespace crema::storage {
 
-/// The only stream in the log of a standalone node with one shard.
-inline constexpr std::uint16_t private_stream = 0;
-/// A standalone node is always the leader.
-inline constexpr std::uint64_t standalone_term = 1;
+/// In the position of a state that is in no log, such as a copy. Streams are numbered from 1.
+inline constexpr std::uint16_t no_stream = 0;
+/// Of commits that no elected leader has made.
+inline constexpr std::uint64_t first_term = 1;
 
 /// A state store's log and its position in that log. Written with every flush.
 struct state_position {
@@ -42,7 +42,7 @@ struct state_position {
   std::uint64_t index = 0;    ///< entries up to this one are in the state
   bool closed = false;        ///< and there were no others when it was closed
   std::uint64_t copy_of = 0;  ///< in an unmodified copy: the id of its source's log
-  std::uint16_t stream = private_stream;
+  std::uint16_t stream = no_stream;
 
   static state_position in(stream_id of, std::uint64_t index) { return {of.log, index, false, 0, of.number}; }
 };
@@ -95,8 +95,10 @@ logged_options with_node_log(logged_options options, const std::filesystem::path
 std::optional<stream_contents> resume_stream(store& state, state_position& place, const std::filesystem::path& data,
                                              const logged_options& options);
 
-/// `state` must have no other writer. `directory`: for a log of its own, created if `state` is new.
-/// Throws storage_error: corrupt (the log is damaged, missing, or belongs to other data), format, full, io.
+/// A store without a replica, which takes every entry of its stream as committed. A serving node never uses it. Offline commands read, or
+/// write with `skips_log`; test rigs and benchmarks append directly to the shared log, which is refused for the stream of a replica.
+/// `state` must have no other writer. `directory`: where a log is made if one is needed, and `options` has no `node_log`.
+/// Throws storage_error: corrupt (the log is damaged, missing, or belongs to other data), format, full, io, unsupported.
 std::unique_ptr<store> make_logged_store(std::shared_ptr<store> state, const std::filesystem::path& directory,
                                          const logged_options& options);
 

@@ -227,7 +227,8 @@ TEST_CASE("shared log: no purge takes the entries that another shard retains for
   const auto commit = [&](const std::string& changes) {
     const auto tx = erasing->write();
     visit_changes(changes, [&](const change& c) { apply_change(*tx, c); });
-    while (!tx->try_commit([] {})) n.run();
+    tx->commit();
+    n.run();
   };
   const auto leaving = n.log->add_stream(0, {}).number, sending = n.log->add_stream(0, {}).number;
   n.log->segments()->retain_after(sending, 0, 1U << 20U);
@@ -280,17 +281,14 @@ TEST_CASE("shared log: given an error at any operation of a stream's purge, then
   CHECK(reported > 0);
 }
 
-TEST_CASE("shared log: a store's commit ends with the node's sync, and survives a power cut, also in another node's directory") {
+TEST_CASE("shared log: a store's commit survives a power cut, also in another node's directory") {
   node n;
   auto shard = n.root / name_of_shard(1);
   {
     const auto data = open_shard(shard, n.log);
     const auto tx = data->write();
     tx->put(table::state, "a", "1");
-    REQUIRE_FALSE(tx->try_commit([] {}));
-    CHECK_FALSE(data->read()->get(table::state, "a"));
-    n.run();
-    REQUIRE(tx->try_commit([] {}));
+    tx->commit();
     n.disk->cut_power();
   }
   n.crash(1);

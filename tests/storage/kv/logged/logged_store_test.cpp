@@ -23,6 +23,7 @@
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/node_store.hpp"
+#include "storage/write_set.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "tests/support/damaged_store.hpp"
@@ -164,7 +165,7 @@ TEST_CASE("logged: given a log that is missing, of other data, cut or damaged, t
     for (const auto& f : fs::directory_iterator(b.log)) files.push_back(f.path());
     std::sort(files.begin(), files.end());
     fs::remove(files.front());
-    CHECK(why_not(b, storage_errc::corrupt).find("begins with entry") != std::string::npos);
+    CHECK_THAT(why_not(b, storage_errc::corrupt), Catch::Contains("does not continue from entry 0"));
   }
 }
 
@@ -494,7 +495,8 @@ TEST_CASE("logged: given a flush that is not durable yet, then the log still has
   REQUIRE(hangs.get_future().wait_for(std::chrono::seconds(20)) == std::future_status::ready);
   commit_some();
   // The data that a restart would find now.
-  const auto found = b.log.parent_path() / "found";
+  const auto found = b.log.parent_path() / "found" / "log";
+  fs::create_directories(found);
   fs::copy(b.log, found);
   auto reading = b.options;
   reading.log.read_only = true;
@@ -537,11 +539,31 @@ TEST_CASE("logged: readers see only whole commits during concurrent writes and f
   CHECK_FALSE(torn);
 }
 
-TEST_CASE("logged store: given a cluster node's data, when they are opened standalone, then the error explains how to open them") {
+TEST_CASE("logged: given the stream of a replica that was killed, then it is replayed, and changed only without the log") {
   bed b;
-  put(*b.open(), "a", "1");
-  open_log(b.log, b.options.log, [](const log_entry&) {})->append({private_stream, 1, 2, "", entry_kind::members});
-  CHECK_THROWS_WITH(b.open(), Catch::Contains("--node") && Catch::Contains("crema backup") && Catch::Contains("crema recover"));
+  {
+    shared_log log(b.log, b.options.log, 7);
+    const auto stream = log.add_stream(0, {"a ballot", {}});
+    std::string changes;
+    append_change(changes, {table::state, "a", "1"});
+    log.append({stream.number, 1, 1, "not a write set", entry_kind::members});
+    log.append({stream.number, 1, 2, changes});
+    log.sync();
+    const auto tx = b.platter->write();
+    put_state_position(*tx, state_position::in(stream, 0));
+    tx->commit();
+  }
+  CHECK_THAT(why_not(b, storage_errc::unsupported), Catch::Contains("only its node appends"));
+  b.options.skips_log = true;
+  auto s = b.open();
+  put(*s, "b", "2");
+  s->trim();
+  put(*s, "c", "not flushed");
+  b.kill(std::move(s));
+  CHECK(read_state_position(*b.platter->read()).value().closed);
+  fs::remove_all(b.log);
+  CHECK(all_of(*b.open()->read()) == model{{"a", "1"}, {"b", "2"}});
+  CHECK_FALSE(fs::exists(b.log));
 }
 
 TEST_CASE("logged: collections that grow side by side fill their pages to four fifths at least") {
