@@ -361,11 +361,18 @@ class logged_store final : public replica_store {
   scrubbed scrub(scrub_position& from, std::uint64_t bytes) const override { return state_->scrub(from, bytes); }
   // The store is idle, so flush the memtables to free their memory.
   void trim() noexcept override {
-    if (!options_.log.read_only && state_->integrity_warning().empty()) memory_.look(true);
+    if (!options_.log.read_only && state_->integrity_warning().empty() && !awaits_backup()) memory_.look(true);
     state_->trim();
   }
 
  private:
+  // Continuous backup sends a replica's own entries, such as that of an election, only with the next change. If they were flushed, they
+  // would not be replayed after a crash, and the gap would cost a new base backup.
+  bool awaits_backup() const {
+    const auto held = options_.recent_commits ? options_.recent_commits->held() : commit_buffer::range{};
+    return held.last_change == held.start && held.end > held.start;
+  }
+
   static logged_options with_threads(logged_options o) {
     if (!o.flush_in_background || o.log.read_only)
       o.flush_threads = nullptr;
