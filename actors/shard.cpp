@@ -24,6 +24,7 @@
 #include "actors/execution/guarded_clock.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
+#include "actors/messaging/recovery_message.hpp"
 #include "actors/messaging/shard_recovery.hpp"
 #include "actors/reference/reference_message.hpp"
 #include "actors/reports/reports.hpp"
@@ -166,6 +167,17 @@ class shard::keys_in_flight {
   std::map<std::array<std::uint8_t, 16>, waiting> under_way_ GUARDED_BY(mutex_);
 };
 
+namespace {
+
+template <class Message>
+void pass_to(handle_slot& receiver, request_endpoint& network) {
+  network.handle<Message>([&receiver](shard_id from, const Message& message, auto... respond) {
+    send_to(receiver.get(), incoming<Message>{from, message, std::move(respond)...});
+  });
+}
+
+}  // namespace
+
 shard::shard(shard_environment given, runtime_settings settings)
     : given_(std::move(given)),
       owned_settings_(std::make_unique<runtime_settings>(std::move(settings))),
@@ -212,8 +224,6 @@ void shard::start() {
   if (given_.transport && settings_.faults_enabled)
     shared_->transport = with_faults(given_.transport, {*given_.time, faults_, shared_->spans, shared_->directory, answers_});
   if (settings_.place.shards > 1) connect_partners(give_up);
-  shared_->is_shard_down = given_.is_shard_down;
-  shared_->is_shard_restarting = given_.is_shard_restarting;
   shared_->references =
       std::make_shared<reference_data>(*given_.system, settings_, *given_.time, *given_.store, shared_->directory.reference_copier);
   shared_->dispatcher.count_stored();
@@ -236,6 +246,7 @@ void shard::start() {
       given_.traces->begin_period(static_cast<std::uint16_t>(settings_.place.shard), shared_->first_sequence, given_.time->steady_us());
   *root_ = spawn_root_supervisor(*actors_, *shared_, give_up);
   caf::logger::set_current_actor_system(nullptr);  // another thread may stop the node
+  if (shared_->partners) serve_partners();
   metrics_refresh_ = given_.metrics->add_refresh(metrics_sampler(*shared_, *guarded_, [this] { return duties(); }));
   started_ = true;
   telemetry::log(telemetry::level::info, "the node recovered",
@@ -245,11 +256,34 @@ void shard::start() {
 void shard::connect_partners(std::function<void(const std::string&)> give_up) {
   const auto greet = [this](shard_id partner) { send_to(shared_->directory.recovery.get(), greet_partner{partner}); };
   auto& partners = shared_->partners.emplace(
-      *shared_, shared_->contexts,
-      partner_shards::ports{given_.send_to_shard, given_.is_shard_down, std::move(give_up), greet, given_.awaits_confirmation});
-  shared_->send_to_shard = std::bind_front(&partner_shards::send, &partners);
+      *shared_, shared_->contexts, partner_shards::ports{*given_.requests, std::move(give_up), greet, given_.awaits_confirmation});
   journal_->extend_commits_by(std::bind_front(&partner_shards::add_to, &partners));
   if (const auto end = journal_->durable(); end > 1) journal_->advance_to(end + journal_gap::uncommitted_max);
+}
+
+// A message for an actor that does not run is dropped. The sender's request layer repeats it.
+void shard::serve_partners() {
+  auto& network = shared_->partners->network();
+  auto& actors = shared_->directory;
+  pass_to<to_ask_server>(actors.ask_server, network);
+  pass_to<to_ask_client>(actors.ask_client, network);
+  pass_to<ask_server_probe>(actors.ask_server, network);
+  pass_to<journal_request>(actors.journal_server, network);
+  pass_to<amounts_notice>(actors.bookkeeper, network);
+  pass_to<outbox_inquiry>(actors.arrivals, network);
+  pass_to<reference_message>(actors.reference_copier, network);
+  pass_to<erasure_copy>(actors.housekeeper, network);
+  pass_to<shard_greeting>(actors.recovery, network);
+  pass_to<recovery_inquiry>(actors.recovery, network);
+  network.handle<event_notice>([this, &actors](shard_id from, const event_notice& notice) {
+    for (const auto& view : system().views)
+      if (reader_of_view(view.resource.id.id) == notice.reader)
+        send_to(actors.global_projector(view.index).get(), incoming<event_notice>{from, notice});
+  });
+  network.handle<message_batch>([this, &actors](shard_id from, const message_batch& batch, responder<batch_receipt> respond) {
+    if (std::ranges::count(shared_->types.contexts, batch.context) == 0) return;  // of a newer version: the sender keeps the messages
+    send_to(actors.arrivals.get(), incoming_batch{from, batch, std::move(respond)});
+  });
 }
 
 void shard::stop() {
@@ -259,13 +293,15 @@ void shard::stop() {
   if (copier_) copier_->stop();
   backups_.end();
   answers_.close();
+  if (shared_->partners) shared_->partners->network().stop_handling();
   // The journal first commits its queue and runs the callbacks. Then appends are refused, and the actors terminate.
   shared_->closing = true;
   if (!given_.manual_scheduler) {
     for (auto* const pool : {&given_.threads->workers, &given_.threads->housekeeper}) pool->prepare_to_stop(actors_.get());
     faults_.clear();  // they may hold threads
   }
-  if (!given_.manual_scheduler) journal_->stop();  // in virtual time, unwritten steps are discarded
+  if (!given_.manual_scheduler) journal_->stop();               // in virtual time, unwritten steps are discarded
+  if (shared_->partners) shared_->partners->network().close();  // the last commit has sent its receipts and votes
   if (*root_) caf::anon_send_exit(*root_, caf::exit_reason::kill);
   *root_ = nullptr;
   shared_->directory.clear();
@@ -491,43 +527,6 @@ void shard::advance_to(std::uint64_t sequence, std::function<void(journal_gap)> 
   if (done) journal_->when_durable(gap.first - 1, std::bind_front(std::move(done), gap));
 }
 
-void shard::receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done) {
-  const auto running = answers_.enter();
-  if (!running) return;
-  if (messages.context == partner_shards::recovery_context) return send_to(shared_->directory.recovery.get(), std::move(messages));
-  if (!shared_->partners->admit(messages.from, messages.stamp)) return;
-  if (messages.context == storage::erasure::batch_context) return receive_erasure(messages.messages);
-  if (messages.context == reference_message::context) return send_to(shared_->directory.reference_copier.get(), std::move(messages));
-  if (messages.context == ask_message::to_server) return send_to(shared_->directory.ask_server.get(), std::move(messages));
-  if (messages.context == ask_message::to_client) return send_to(shared_->directory.ask_client.get(), std::move(messages));
-  if (messages.context == journal_request::context) return send_to(shared_->directory.journal_server.get(), std::move(messages));
-  if (messages.context == outbox_inquiry::context) return send_to(shared_->directory.arrivals.get(), std::move(messages));
-  if (messages.context == journal_piece::context) return receive_piece(std::move(messages));
-  if (std::ranges::count(shared_->types.contexts, messages.context) == 0) return;  // of a newer version: the sender keeps the messages
-  const auto stamped = [&partners = *shared_->partners, done = std::move(done)](batch_receipt r) {
-    r.stamp = partners.stamp_for(r.from);
-    done(r);
-  };
-  send_to(shared_->directory.arrivals.get(), incoming_batch{std::move(messages), stamped});
-}
-
-// A piece begins with its reader.
-void shard::receive_piece(message_batch piece) try {
-  const auto reader = static_cast<journal_reader_id>(wire::reader(piece.messages).varint());
-  const auto view = std::ranges::find(system().views, reader, [](const view_declaration& v) { return reader_of_view(v.resource.id.id); });
-  if (reader == journal_reader_id::books) return send_to(shared_->directory.bookkeeper.get(), std::move(piece));
-  if (view != system().views.end()) send_to(shared_->directory.global_projector(view->index).get(), std::move(piece));
-} catch (const decode_error& e) { telemetry::log(telemetry::level::error, "cannot read records from another shard", {{"why", e.what()}}); }
-
-void shard::receive_receipt(const batch_receipt& r) {
-  const auto running = answers_.enter();
-  if (!running) return;
-  const auto context = std::ranges::find(system().contexts, r.context, &context_declaration::id);
-  if (context == system().contexts.end() || !shared_->partners->admit(r.to, r.stamp)) return;
-  const auto lane = storage::lane_to_shard(context->index, r.to);
-  send_to(shared_->directory.relay(lane).get(), r);
-}
-
 std::unique_ptr<subscription> shard::subscribe(std::function<void()> wake) {
   return std::make_unique<journal_subscription>(*journal_, alive_, std::move(wake));
 }
@@ -556,7 +555,7 @@ json shard::inspect(std::string_view report) const {
   if (report == "supervisors") return supervisors_report(*shared_);
   if (report == "books") return books_report(*shared_);
   if (report == "contexts") return contexts_report(*shared_);
-  if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(system(), now); });
+  if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(*shared_, now); });
   if (report == "losses") return queries_.query([&](const auto& now) { return losses_report(system(), now); });
   if (report == "schedules") return schedules_report(system(), settings_, *given_.store->read(), given_.time->wall());
   if (report == "faults") {
@@ -710,12 +709,6 @@ void shard::forget(const std::vector<std::string>& subjects, bool is_dry_run, er
         done(why ? result<json>(*why) : result<json>(report));
       });
   send_to(shared_->directory.housekeeper.get(), erasure_update{std::move(*asked), [pending] { pending->answer({}); }});
-}
-
-void shard::receive_erasure(std::string_view encoded) try {
-  send_to(shared_->directory.housekeeper.get(), erasure_update{storage::erasure::decode(encoded)});
-} catch (const decode_error& e) {
-  telemetry::log(telemetry::level::error, "cannot read an erasure from another shard", {{"why", e.what()}});
 }
 
 std::string shard::unpurged_copy(std::uint64_t purge) const {

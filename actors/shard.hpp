@@ -14,7 +14,6 @@
 #include "actors/execution/guarded_clock.hpp"
 #include "actors/faults/faults.hpp"
 #include "actors/journal/journal_gap.hpp"
-#include "actors/network/message_batch.hpp"
 #include "actors/reports/dead_letter_counts.hpp"
 #include "actors/settings.hpp"
 #include "actors/stored_queries.hpp"
@@ -67,15 +66,10 @@ struct shard_environment {
   /// In a cluster: a node whose replica is not known to have completed this purge; empty if there is none.
   std::function<std::string(std::uint64_t number)> unpurged_node{};
   // Only with several shards
-  std::string name{};                                       ///< of this node, for traces
-  std::function<void(const message_batch&)> send_to_shard;  ///< to that shard's leader; lost batches are resent
-  request_layer* requests = nullptr;                        ///< of this node
-  std::shared_ptr<node_slots> busy_slots{};                 ///< set: the shards of this node share the slots of each bulkhead
+  std::string name{};                        ///< of this node, for traces
+  request_layer* requests = nullptr;         ///< of this node
+  std::shared_ptr<node_slots> busy_slots{};  ///< set: the shards of this node share the slots of each bulkhead
   const storage::shard_map* shard_map = nullptr;
-  /// Whether the shard's microservice is known to be down, so that no ask waits for it. Any thread.
-  std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
-  /// Whether the shard's leader has stopped on purpose and is expected back, so that chains wait for it. Any thread.
-  std::function<bool(shard_id)> is_shard_restarting = [](shard_id) { return false; };
   /// The shard has no other replica, so its disk may have been reverted unnoticed. It is not ready before its partners have answered.
   bool awaits_confirmation = false;
   /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
@@ -101,11 +95,6 @@ class shard final : public shard_facade {
   /// With several shards: no later record gets a lower sequence. That takes a commit only beyond journal_gap::uncommitted_max.
   /// `done`, if set, is called on any thread once no later leader can break that promise. It is not called if the node stops.
   void advance_to(std::uint64_t sequence, std::function<void(journal_gap)> done = {});
-  /// Receives messages from another shard. For `done`, see `arriving` in actors/messaging/arrivals.hpp; it is called only for durable
-  /// messages.
-  void receive_batch(message_batch messages, std::function<void(const batch_receipt&)> done);
-  /// Receives the receipt for a batch that this shard sent.
-  void receive_receipt(const batch_receipt& r);
 
   const system_declaration& system() const noexcept override { return *given_.system; }
   void ask(command_request request, response_handler on_answer) override;
@@ -173,9 +162,8 @@ class shard final : public shard_facade {
   void remove_dead_letter(std::uint64_t id, const storage::dead_letter& letter, bool replay, done_handler done);
   void replay_request(std::uint64_t id, const storage::dead_letter& letter, done_handler done);
   std::string unpurged_copy(std::uint64_t purge) const;
-  void receive_piece(message_batch piece);
-  void receive_erasure(std::string_view encoded);
   void connect_partners(std::function<void(const std::string&)> give_up);
+  void serve_partners();
   void prepare_faults();
 
   shard_environment given_;
@@ -191,7 +179,7 @@ class shard final : public shard_facade {
   std::unique_ptr<services> shared_;
   std::uint64_t leader_period_ = 0;  ///< its number in the ring of spans
   const std::unique_ptr<caf::actor> root_;
-  process::lifetime_guard answers_;  // guards responses from other shards and services, which could wake aggregates during shutdown
+  process::lifetime_guard answers_;  // guards calls from outside and the responses of services, which could wake aggregates during shutdown
   const std::unique_ptr<keys_in_flight> keys_;
   std::atomic<bool> started_{false}, stopped_{false};
   mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished

@@ -1,6 +1,7 @@
 #include "testkit/local_shards.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace crema::testing {
 
@@ -10,8 +11,7 @@ local_shards::local_shards(system_declaration system, actors::runtime_settings s
   for (shard_id shard = 0; shard < count; ++shard) {
     settings.place = {shard, count};
     auto& n = nodes_.emplace_back(shared, settings, nullptr);
-    if (count > 1) n.send_to_shard = std::bind_front(&local_shards::send, this);
-    n.is_shard_down = [this](shard_id other) { return down_.contains(other); };
+    if (count > 1) n.connect(std::bind_front(&local_shards::send, this));
     ++settings.seed;  // it decides the history id, which must differ between shards
   }
 }
@@ -31,7 +31,7 @@ void local_shards::start(const std::vector<std::shared_ptr<storage::store>>& sto
 void local_shards::end_outage() {
   router_.reset();
   for (auto shard = down_.first; shard < down_.end(); ++shard) nodes_[shard].crash();
-  down_ = {0, 0};
+  set_down({0, 0});
   make_router(static_cast<std::uint64_t>(clock().steady_ms()));
 }
 
@@ -58,16 +58,18 @@ std::vector<virtual_node*> local_shards::all() {
   return each;
 }
 
-void local_shards::send(const actors::message_batch& b) {
-  if (down_.contains(b.from) || down_.contains(b.to)) return;
-  under_way_.emplace_back([this, b] {
-    nodes_[b.to].node().receive_batch(
-        b, [this](const actors::batch_receipt& r) { under_way_.emplace_back([this, r] { nodes_[r.from].node().receive_receipt(r); }); });
-  });
+void local_shards::set_down(shard_range shards) {
+  down_ = shards;
+  for (auto& n : nodes_)
+    for (shard_id other = 0; n.requests() != nullptr && other < count(); ++other) n.set_down(other, down_.contains(other));
+}
+
+void local_shards::send(const shard_message& m) {
+  if (!down_.contains(m.from()) && !down_.contains(m.to())) under_way_.push_back(m);
 }
 
 void local_shards::carry() {
-  for (const auto& arrive : std::exchange(under_way_, {})) arrive();
+  for (const auto& m : std::exchange(under_way_, {})) nodes_[m.to()].receive(m);
 }
 
 void local_shards::run_until_idle() {

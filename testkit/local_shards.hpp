@@ -2,7 +2,6 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -26,7 +25,7 @@ class local_shards {
   /// Uncommitted steps are lost, and so are the messages under way.
   void stop();
   /// These shards are down, as the others know, until end_outage(). Requests must not go to them.
-  void begin_outage(shard_range shards) { down_ = shards; }
+  void begin_outage(shard_range shards) { set_down(shards); }
   /// They start again. The facade is a new one.
   void end_outage();
 
@@ -50,12 +49,13 @@ class local_shards {
   void level();
 
  private:
-  void send(const actors::message_batch& b);
+  void send(const shard_message& m);
+  void set_down(shard_range shards);
   void make_router(std::uint64_t seed);
 
   const std::uint64_t sort_rows_max_;
   shard_range down_{0, 0};
-  std::vector<std::function<void()>> under_way_;
+  std::vector<shard_message> under_way_;
   std::optional<storage::shard_map> shard_map_;
   std::deque<virtual_node> nodes_;
   std::optional<cluster::shard_router> router_;

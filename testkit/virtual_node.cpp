@@ -2,10 +2,17 @@
 
 #include <caf/scheduler/test_coordinator.hpp>
 
+#include "actors/network/requests/request_layer.hpp"
 #include "actors/supervision/services.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 
 namespace crema::testing {
+
+namespace {
+
+std::string name_of_leader(shard_id shard) { return "leader-" + std::to_string(shard); }
+
+}  // namespace
 
 void recording_sink::deliver(outgoing_notification n, std::function<void(delivery_report)> done) {
   ++tries[n.id];
@@ -19,7 +26,34 @@ void recording_sink::deliver(outgoing_notification n, std::function<void(deliver
   done(std::move(report));
 }
 
+virtual_node::virtual_node(std::shared_ptr<const system_declaration> system, actors::runtime_settings settings,
+                           std::shared_ptr<storage::store> disk)
+    : system_(std::move(system)), settings_(std::move(settings)), disk_(std::move(disk)) {}
+
+virtual_node::~virtual_node() { stop(); }
+
+// The layer outlasts the node's crashes. Its requests end with each run all the same, and their numbers are never reused.
+void virtual_node::connect(std::function<void(const shard_message&)> send) {
+  const auto place = settings_.place;
+  requests_ = std::make_unique<actors::request_layer>(actors::request_layer::parts{
+      .node = name_of_leader(place.shard), .shards = place.shards, .time = clock_, .seed = place.shard, .loops_back = true});
+  for (shard_id shard = 0; shard < place.shards; ++shard) {
+    requests_->route(shard).connect({[send](const std::string& /*node*/, const actors::request_envelope& envelope) {
+      send({envelope});
+      return true;
+    }});
+    requests_->route(shard).set_leader({1, name_of_leader(shard)});
+  }
+}
+
+void virtual_node::receive(const shard_message& m) { requests_->route(m.envelope.header.to).receive(name_of_leader(m.from()), m.envelope); }
+
+void virtual_node::set_down(shard_id other, bool is_down) {
+  requests_->route(other).set_availability(is_down ? actors::availability::down : actors::availability::up);
+}
+
 void virtual_node::start() {
+  if (settings_.place.shards > 1 && !requests_) connect([](const shard_message&) {});  // the other shards are silent
   failed_with.clear();
   metrics_ = std::make_unique<telemetry::metrics>();
   traces_ = std::make_unique<telemetry::trace_ring>(trace_settings);
@@ -36,9 +70,8 @@ void virtual_node::start() {
       confirm();
       return true;
     };
-  parts.send_to_shard = send_to_shard;
+  parts.requests = requests_.get();
   parts.shard_map = shard_map;
-  parts.is_shard_down = is_shard_down;
   parts.on_failure = [this](const std::string& why) { failed_with = why; };
   start_with(std::move(parts));
 }
@@ -92,6 +125,9 @@ bool virtual_node::step() { return coordinator().try_run_once() || commit(); }
 void virtual_node::pass_time(std::chrono::milliseconds d) {
   clock_.advance(d);
   if (node_) coordinator().advance_time(d);
+  if (!requests_ || clock_.steady_ms() < next_tick_ms_) return;
+  next_tick_ms_ = clock_.steady_ms() + actors::shard_route::tick_interval.count();
+  for (shard_id shard = 0; shard < requests_->shards(); ++shard) requests_->route(shard).tick();
 }
 
 void virtual_node::skip_to(std::uint64_t next_offset) {

@@ -11,6 +11,7 @@
 
 #include "actors/shard.hpp"
 #include "core/ports/notification_sink.hpp"
+#include "testkit/shard_message.hpp"
 
 namespace caf::scheduler {
 class test_coordinator;
@@ -57,11 +58,18 @@ class virtual_node {
   virtual_node(system_declaration system, actors::runtime_settings settings, std::shared_ptr<storage::store> disk)
       : virtual_node(std::make_shared<const system_declaration>(std::move(system)), std::move(settings), std::move(disk)) {}
   /// Shards behind one shard router must share their declaration: a query names its finder by address.
-  virtual_node(std::shared_ptr<const system_declaration> system, actors::runtime_settings settings, std::shared_ptr<storage::store> disk)
-      : system_(std::move(system)), settings_(std::move(settings)), disk_(std::move(disk)) {}
-  ~virtual_node() { stop(); }
+  virtual_node(std::shared_ptr<const system_declaration> system, actors::runtime_settings settings, std::shared_ptr<storage::store> disk);
+  ~virtual_node();
   virtual_node(const virtual_node&) = delete;
   virtual_node& operator=(const virtual_node&) = delete;
+
+  /// With several shards, before the first start: gives the node a request layer, in which one virtual node leads each shard. All messages
+  /// go to `send`, also those to its own shard.
+  void connect(std::function<void(const shard_message&)> send);
+  /// A message for its shard arrives. It may be stopped.
+  void receive(const shard_message& m);
+  /// Tells it whether another shard is known to be down.
+  void set_down(shard_id other, bool is_down);
 
   void start();
   /// As a cluster's leader does: with parts and settings of its own.
@@ -102,15 +110,14 @@ class virtual_node {
   std::shared_ptr<storage::store> disk() const { return disk_; }
   const system_declaration& system() const { return *system_; }
   actors::services& shared() { return node_->shared(); }
+  actors::request_layer* requests() { return requests_.get(); }  ///< null unless it is connected
   caf::scheduler::test_coordinator& coordinator();
 
   std::shared_ptr<recording_sink> sink = std::make_shared<recording_sink>();
-  std::string failed_with;                                          ///< why this run of the node failed; empty if it has not
-  std::function<void()> confirm_leadership;                         ///< throws if it is lost; applies from the next start
-  std::function<void(const actors::message_batch&)> send_to_shard;  ///< likewise, as does the next member
-  std::shared_ptr<service_transport> transport;
+  std::string failed_with;                       ///< why this run of the node failed; empty if it has not
+  std::function<void()> confirm_leadership;      ///< throws if it is lost; applies from the next start
+  std::shared_ptr<service_transport> transport;  ///< likewise
   const storage::shard_map* shard_map = nullptr;
-  std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
   int killed = 0;                                          ///< how often a fault meant to kill the process
   telemetry::trace_settings trace_settings{16000, {}, 0};  ///< from the next start on
 
@@ -127,6 +134,8 @@ class virtual_node {
   virtual_clock clock_;
   std::unique_ptr<telemetry::metrics> metrics_;
   std::unique_ptr<telemetry::trace_ring> traces_;
+  std::unique_ptr<actors::request_layer> requests_;
+  std::int64_t next_tick_ms_ = 0;
   std::unique_ptr<actors::shard> node_;
   bool has_started_ = false;
   std::map<std::string, std::uint64_t> earlier_asks_;

@@ -1,8 +1,12 @@
 #include "actors/background/bookkeeper.hpp"
 
+#include <optional>
 #include <utility>
+#include <vector>
+
 #include "actors/background/cover_position.hpp"
 #include "actors/background/duty_names.hpp"
+#include "actors/network/shard_requests.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/open_items.hpp"
@@ -23,12 +27,16 @@ constexpr auto books_reader = "The bookkeeper";
 struct read_journal_on {};
 struct something_waits {};
 struct count_now {};
-struct exchange_now {};
 struct write_down_now {};
 struct waiting_settlement {
   settle_numbers asked;
   std::vector<std::uint64_t> owed = {};
   int attempts = 0;
+};
+struct amounts_source {
+  std::optional<incoming<amounts_notice>> notice;  // it is not answered yet
+  bool is_announced = false;                       // that notice has arrived since the last request
+  bool is_unreadable = false;                      // this version cannot read its last piece, so it is only polled
 };
 
 class bookkeeper : public base_actor {
@@ -44,12 +52,24 @@ class bookkeeper : public base_actor {
     });
     shared_.books.resume();
     send_to(this, read_journal_on{});
-    return handle([this](read_journal_on) { read_journal(); }, [this](something_waits) { send_after(this, count_every, count_now{}); },
-                  [this](count_now) { is_reading_ ? void(shared_.books.changes()) : read_journal(); },
-                  [this](const message_batch& b) { receive(b); },
-                  [this](exchange_now) {
-                    will_exchange_ = false;
-                    exchange();
+    return handle([this](read_journal_on) { read_journal(); }, [this](something_waits) { count_later(); },
+                  [this](count_now) {
+                    will_count_ = false;
+                    is_reading_ ? void(shared_.books.changes()) : read_journal();
+                  },
+                  [this](const response_to<journal_request>& piece) {
+                    if (requests_.accept(piece)) receive(piece.from, piece.what);
+                  },
+                  [this](const incoming<amounts_notice>& notice) {
+                    if (notice.from >= shared_.books.peers()) return;
+                    sources_[notice.from].notice = notice;
+                    sources_[notice.from].is_announced = true;
+                    fetch_as_needed();
+                  },
+                  [this](const response_to<amounts_notice>& counted) {
+                    if (!notices_.accept(counted)) return;
+                    shared_.books.confirm(counted.from, counted.what.position);
+                    if (shared_.books.next_exchange(counted.from).notice) count_later();
                   },
                   [this](write_down_now) {
                     will_write_ = false;
@@ -59,7 +79,11 @@ class bookkeeper : public base_actor {
                   [this](const settle_numbers& s) { settle({s}); }, [this](const waiting_settlement& w) { settle(w); });
   }
 
-  void on_exit() override { shared_.journal.remove_listener(listener_); }
+  void on_exit() override {
+    shared_.journal.remove_listener(listener_);
+    requests_.cancel_all();
+    notices_.cancel_all();
+  }
 
   const char* name() const override { return "crema.bookkeeper"; }
 
@@ -69,45 +93,61 @@ class bookkeeper : public base_actor {
     if (shared_.books.read_journal(shared_.time.wall())) return send_to(this, read_journal_on{});
     is_reading_ = false;
     write_down_later();
-    if (!will_exchange_) exchange();
+    announce_amounts();
+    fetch_as_needed();
   } catch (const std::exception& e) {
     shared_.duties.fail(duty_names::books, e.what());
     telemetry::log(telemetry::level::warn, "cannot update the books; retrying", {{"error", e.what()}});
     send_after(this, read_again_after, read_journal_on{});
   }
 
-  void exchange() {
-    bool has_sent = false;
-    for (shard_id with = 0; with < shared_.books.peers(); ++with) {
-      const auto next = shared_.books.next_exchange(with);
-      if (next.request) send(with, *next.request);
-      if (next.has_amounts) send(with, journal_piece{journal_reader_id::books});
-      has_sent = has_sent || next.request || next.has_amounts;
+  void count_later() {
+    if (!std::exchange(will_count_, true)) send_after(this, count_every, count_now{});
+  }
+
+  void announce_amounts() {
+    for (shard_id to = 0; to < shared_.books.peers(); ++to)
+      if (const auto notice = shared_.books.next_exchange(to).notice; notice && !notices_.is_open(to))
+        notices_.send(to, *notice, duty_names::books);
+  }
+
+  // A notice is answered once its amounts are counted.
+  void fetch_as_needed() {
+    for (shard_id from = 0; from < shared_.books.peers(); ++from) {
+      const auto next = shared_.books.next_exchange(from);
+      auto& source = sources_[from];
+      if (source.notice && source.notice->what.before <= next.request.position) {
+        std::exchange(source.notice, std::nullopt)->respond({next.request.position});
+        source.is_announced = false;
+      }
+      const bool has_amounts = next.has_more || source.is_announced;
+      if (has_amounts && !source.is_unreadable) {
+        if (requests_.is_open(from) && !requests_.is_poll(from)) continue;
+        source.is_announced = false;
+        requests_.send(from, next.request, duty_names::books);
+      } else if (has_amounts || source.notice || next.is_in_doubt) {
+        if (!requests_.is_open(from)) requests_.poll(from, next.request, duty_names::books);
+      } else {
+        requests_.cancel(from);
+      }
     }
-    if (has_sent) exchange_later();
   }
 
-  void exchange_later() {
-    if (!std::exchange(will_exchange_, true)) send_after(this, count_every, exchange_now{});
-  }
-
-  template <class Message>
-  void send(shard_id to, const Message& m) const {
-    shared_.send_to_shard({shared_.settings.place.shard, to, Message::context, {}, m.encode()});
-  }
-
-  void receive(const message_batch& b) try {
-    const auto piece = journal_piece::decode(b.messages);
-    if (const auto next = shared_.books.receive(b.from, piece)) send(b.from, *next);
+  void receive(shard_id from, const journal_piece& piece) {
+    try {
+      shared_.books.receive(from, piece);
+      if (std::exchange(sources_[from].is_unreadable, false) || !piece.records.empty()) shared_.unreadable.clear(books_reader, from);
+    } catch (const decode_error& e) {
+      sources_[from].is_unreadable = true;
+      shared_.unreadable.report(books_reader, from, e.what());
+    }
     if (piece.reports_loss()) {
       write_down();
       if (!is_reading_) read_journal();
     }
-    if (piece.records.empty()) return;
-    shared_.unreadable.clear(books_reader, b.from);
-    write_down_later();
-    exchange_later();
-  } catch (const decode_error& e) { shared_.unreadable.report(books_reader, b.from, e.what()); }
+    if (!piece.records.empty()) write_down_later();
+    fetch_as_needed();
+  }
 
   void settle(waiting_settlement w) {
     if (shared_.books.has_caught_up(w.owed)) {
@@ -156,7 +196,10 @@ class bookkeeper : public base_actor {
   const bookkeeper_dependencies shared_;
   int listener_ = 0, skipped_ = 0;
   std::uint64_t written_changes_;
-  bool is_reading_ = true, will_write_ = false, will_exchange_ = false;
+  bool is_reading_ = true, will_write_ = false, will_count_ = false;
+  shard_requests<journal_request> requests_{shared_.network, address()};
+  shard_requests<amounts_notice> notices_{shared_.network, address()};
+  std::vector<amounts_source> sources_ = std::vector<amounts_source>(shared_.books.peers());  // by shard
 };
 
 }  // namespace

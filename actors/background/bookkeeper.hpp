@@ -8,6 +8,7 @@
 #include "actors/execution/base_actor.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 #include "actors/network/unreadable_input.hpp"
 #include "core/base/telemetry/duty.hpp"
 
@@ -16,7 +17,7 @@ namespace crema::actors {
 struct bookkeeper_dependencies : shard_dependencies {
   record_clock& records;
   counted_books& books;
-  const std::function<void(const message_batch&)>& send_to_shard;
+  const request_endpoint* network;  ///< null with one shard
   unreadable_input& unreadable;
   telemetry::duty_progress& duties;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/background/builder.hpp"
+#include "actors/background/duty_names.hpp"
 #include "actors/calls/call_dispatcher.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
@@ -18,7 +19,6 @@ namespace {
 
 using storage::erasure_phase;
 
-constexpr milliseconds resend_erasure_every{1000};
 constexpr milliseconds suspension_time_limit{250};  // for the actors to confirm; well below the time limit of an ask
 constexpr milliseconds erasure_retry_min{20}, erasure_retry_max{5000};
 constexpr milliseconds report_obstacle_from{500};             // a pause; most obstacles have gone before
@@ -37,8 +37,22 @@ std::string waits_for_build(const storage::snapshot& now) {
 }  // namespace
 
 // The barrier covers a predecessor's last appends.
-eraser::eraser(const eraser_dependencies& shared, std::function<void()> wake) : shared_(shared), wake_(std::move(wake)) {
+eraser::eraser(const eraser_dependencies& shared, caf::actor_addr owner, std::function<void()> wake)
+    : shared_(shared), owner_(std::move(owner)), wake_(std::move(wake)) {
   append({.deferrable = true});
+}
+
+void eraser::receive(response_to<erasure_copy> copy) {
+  if (const auto j = jobs_.find(copy.what.state.id); j != jobs_.end()) j->second.copies.accept(copy);
+  updates_.push_back({std::move(copy.what.state)});
+}
+
+// If this shard has no copy yet, the sender learns nothing from the response, and polls.
+void eraser::receive(incoming<erasure_copy> copy) {
+  const auto now = shared_.store.read();
+  const auto stored = now->get(storage::table::meta, copy.what.state.key());
+  copy.respond({stored ? storage::erasure::decode(*stored) : copy.what.state});
+  updates_.push_back({std::move(copy.what.state)});
 }
 
 std::optional<milliseconds> eraser::step() {
@@ -49,17 +63,13 @@ std::optional<milliseconds> eraser::step() {
     return milliseconds(1);
   }
   const auto now_ms = shared_.time.steady_ms();
-  for (auto& [id, j] : jobs_) {
-    if (now_ms < j.send_at_ms) continue;
-    send(j.state);  // it is durable here
-    j.send_at_ms = now_ms + resend_erasure_every.count();
-  }
+  for (auto& [id, j] : jobs_) exchange_copies(j);
   std::erase_if(jobs_, [](const auto& j) { return j.second.state.phase() == erasure_phase::complete; });
   for (auto& update : std::exchange(updates_, {})) merge(std::move(update));
   if (jobs_.empty() || *unwritten_ > 0) return std::nullopt;
 
   auto& next = std::ranges::min_element(jobs_, {}, [](const auto& j) { return j.second.due_ms; })->second;
-  if (next.due_ms > now_ms) return std::min(milliseconds(next.due_ms - now_ms), resend_erasure_every);
+  if (next.due_ms > now_ms) return milliseconds(next.due_ms - now_ms);
   next.due_ms = now_ms;
   work_on(next);
   return milliseconds(0);
@@ -70,7 +80,7 @@ void eraser::load() {
   if (shared_.directory.suspension.get()) resume();
   publish_refused_names();
   for (const auto& [id, state] : storage::read_erasures(*shared_.store.read()))
-    if (state.phase() != erasure_phase::complete) jobs_[id].state = state;
+    if (state.phase() != erasure_phase::complete) job_of(state);
   is_loaded_ = true;
 }
 
@@ -79,12 +89,8 @@ void eraser::merge(erasure_update update) {
   if (received.shards.size() != shared_.settings.place.shards) return;
   const auto now = shared_.store.read();
   const auto stored = now->get(storage::table::meta, received.key());
-  if (stored && !jobs_.contains(received.id)) {
-    if (received.phase() != erasure_phase::complete) send(storage::erasure::decode(*stored));
-    return;
-  }
-  auto& j = jobs_[received.id];
-  if (j.state.id.empty()) j.state = received;
+  if (stored && !jobs_.contains(received.id)) return;  // it is complete
+  auto& j = job_of(received);
   const auto phase = j.state.phase();
   j.state.merge(received);
   if (j.state.phase() != phase) j.due_ms = 0;
@@ -92,9 +98,22 @@ void eraser::merge(erasure_update update) {
   if (update.on_stored) append({.on_durable = {std::move(update.on_stored)}});
 }
 
-void eraser::send(const storage::erasure& state) {
-  for (shard_id to = 0; to < state.shards.size(); ++to)
-    if (to != shard_) shared_.send_to_shard({shard_, to, storage::erasure::batch_context, {}, state.encode()});
+eraser::job& eraser::job_of(const storage::erasure& state) {
+  return jobs_.try_emplace(state.id, job{state, {shared_.network, owner_}}).first->second;
+}
+
+// Call it only while the job's state is durable. Each shard gets a change at once. A shard that has not completed its part is also polled,
+// so the request layer knows when the erasure waits for a shard that is silent.
+void eraser::exchange_copies(job& j) {
+  const bool has_changed = std::exchange(j.has_changed, false);
+  for (shard_id to = 0; to < j.state.shards.size(); ++to) {
+    if (to == shard_) continue;
+    const bool is_awaited = j.state.shards[to].phase != erasure_phase::complete;
+    if (has_changed)
+      j.copies.send(to, {j.state}, is_awaited ? duty_names::erasures : "");
+    else if (is_awaited && !j.copies.is_open(to))
+      j.copies.poll(to, {j.state}, duty_names::erasures);
+  }
 }
 
 void eraser::work_on(job& j) try {
@@ -334,7 +353,7 @@ void eraser::retry_later(job& j, const std::string& obstacle) {
 
 void eraser::save(job& j, append_request with) {
   with.derived.meta.emplace_back(j.state.key(), j.state.encode());
-  j.send_at_ms = 0;
+  j.has_changed = true;
   append(std::move(with));
 }
 

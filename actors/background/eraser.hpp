@@ -16,14 +16,15 @@
 #include "actors/dispatch/message_dispatcher.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "actors/network/message_batch.hpp"
+#include "actors/network/erasure_copy.hpp"
+#include "actors/network/shard_requests.hpp"
 #include "actors/reference/reference_data.hpp"
 #include "storage/erasure/person_search.hpp"
 #include "storage/erasure/redaction.hpp"
 
 namespace crema::actors {
 
-/// To the housekeeper: a new erasure, or another shard's copy of one.
+/// To the housekeeper: a new erasure.
 struct erasure_update {
   storage::erasure state;
   durable_callback on_stored = {};
@@ -36,7 +37,7 @@ struct eraser_dependencies : shard_dependencies {
   record_clock& records;
   reference_data& references;
   actors::directory& directory;
-  const std::function<void(const message_batch&)>& send_to_shard;
+  const request_endpoint* network;  ///< null with one shard
   const purge_check& unpurged_copy;
   message_dispatcher& dispatcher;
   const locator& locations;
@@ -44,22 +45,27 @@ struct eraser_dependencies : shard_dependencies {
 
 class eraser {
  public:
-  /// `wake` must cause a call of step(). It is called on any thread.
-  eraser(const eraser_dependencies& shared, std::function<void()> wake);
+  /// `wake` must cause a call of step(). It is called on any thread. The responses of other shards go to `owner`.
+  eraser(const eraser_dependencies& shared, caf::actor_addr owner, std::function<void()> wake);
 
-  /// Takes effect with the next step.
+  /// These take effect with the next step.
   void receive(erasure_update update) { updates_.push_back(std::move(update)); }
+  void receive(response_to<erasure_copy> copy);
+  /// Also responds with this shard's durable copy.
+  void receive(incoming<erasure_copy> copy);
   /// Does a piece of work. Returns the pause before the next step, or nullopt if only `wake` or receive() can make one necessary.
   std::optional<milliseconds> step();
 
  private:
   struct job {
     storage::erasure state;
+    shard_requests<erasure_copy> copies;
+    bool has_changed = true;  // since the other shards were sent a copy
     std::optional<storage::person_search> search{};
     std::optional<storage::personal_data> data{};
     std::uint64_t purge = 0;  // the number of its request; 0: not requested yet
     bool has_requested_rebuilds = false;
-    std::int64_t due_ms = 0, send_at_ms = 0;
+    std::int64_t due_ms = 0;
     storage::personal_data::text_set refused_names{};  // see directory::names_being_erased
     std::int64_t may_refuse_at_ms = 0;
     milliseconds pause{0};  // before the last retry
@@ -68,7 +74,8 @@ class eraser {
 
   void load();
   void merge(erasure_update update);
-  void send(const storage::erasure& state);
+  job& job_of(const storage::erasure& state);
+  void exchange_copies(job& j);
   void work_on(job& j);
   void search(job& j);
   void follow(job& j);
@@ -94,6 +101,7 @@ class eraser {
 
   const eraser_dependencies shared_;
   const shard_id shard_ = shared_.settings.place.shard;
+  const caf::actor_addr owner_;
   const std::function<void()> wake_;
   const std::shared_ptr<std::atomic<std::size_t>> unwritten_ = std::make_shared<std::atomic<std::size_t>>(0);  // own appends
   bool is_loaded_ = false;

@@ -10,6 +10,7 @@
 #include "actors/background/cover_position.hpp"
 #include "actors/background/duty_names.hpp"
 #include "actors/network/journal_message.hpp"
+#include "actors/network/shard_requests.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/tables/build.hpp"
 #include "storage/tables/global_view.hpp"
@@ -21,12 +22,12 @@ namespace {
 constexpr milliseconds ask_admission_again_after{500};
 constexpr std::size_t merged_records_per_write = 2000;
 constexpr std::size_t buffered_records_min = 1000;  // of one shard: below this, more are fetched
-constexpr milliseconds ask_sources_every{500};      // a shard that has not answered by the next time is silent
+constexpr milliseconds source_silent_after{500};    // then the records of the other sources no longer wait for it
 constexpr milliseconds write_interval_min{20};      // in a microservice, where each round wakes the processes of all sources
-constexpr milliseconds look_whether_cleared_every{20}, retry_failed_view_after{5000};
+constexpr milliseconds look_whether_cleared_every{20}, look_at_obstacle_every{500}, retry_failed_view_after{5000};
 constexpr milliseconds traced_age_max{60000};  // a view that is built or catches up adds no spans to older traces
 
-struct ask_sources {};
+struct look_for_silence {};
 struct resume_projecting {};
 
 class global_projector : public base_actor {
@@ -39,58 +40,59 @@ class global_projector : public base_actor {
   caf::behavior make_behavior() override {
     shared_.directory.global_projector(view_.index).set(caf::actor_cast<caf::actor>(this));
     shared_.journal.after_durable(this, resume_projecting{}, guard_);  // those of a predecessor
-    send_after(this, ask_sources_every, ask_sources{});
-    return handle([this](const message_batch& b) { receive(b); },
+    return handle([this](const response_to<journal_request>& piece) { receive(piece); },
+                  [this](const incoming<event_notice>& notice) {
+                    if (notice.from >= sources_.size()) return;
+                    sources_[notice.from].has_more = true;
+                    work();
+                  },
                   [this](resume_projecting) {
                     is_busy_ = false;
                     work();
                   },
-                  [this](ask_sources) {
-                    for (shard_id from = 0; rows_ && from < sources_.size(); ++from) {
-                      if (rows_->sources().is_ignored(from)) continue;
-                      if (std::exchange(sources_[from].is_overdue, true)) rows_->sources().mark_silent(from);
-                      fetch(from, false);
-                    }
-                    if (rows_ && !is_busy_) publish_status();
+                  [this](look_for_silence) {
+                    will_look_ = false;
                     work();
-                    send_after(this, ask_sources_every, ask_sources{});
                   });
   }
 
-  void on_exit() override { rows_.reset(); }
+  void on_exit() override { drop_rows(); }
 
   const char* name() const override { return "crema.global_projector"; }
 
  private:
-  enum class request_state : std::uint8_t { none, waits_for_record, waits_for_answer };
   struct source {
-    request_state request = request_state::none;
-    bool is_overdue = false;
+    bool has_more = true;                    // a request would bring records, or an event has been announced since the last one
+    bool is_needed = false;                  // as its open request says to the request layer
+    std::uint64_t round = 0;                 // of the merge, when that request was made
     std::uint64_t end = 0;                   // of its journal, when it last answered
     std::optional<std::uint64_t> first_end;  // the view is built when it has come here
   };
 
-  void receive(const message_batch& b) {
-    if (!rows_ || b.from >= sources_.size()) return;
+  void drop_rows() {
+    rows_.reset();
+    sources_.clear();
+    requests_.cancel_all();
+  }
+
+  void receive(const response_to<journal_request>& response) {
+    if (!requests_.accept(response)) return;
+    const auto& piece = response.what;
+    if (piece.reports_loss()) return start_over(response.from);
     auto& merge = rows_->sources();
-    auto& from = sources_[b.from];
+    auto& from = sources_[response.from];
+    from.end = piece.end;
     try {
-      const auto piece = journal_piece::decode(b.messages);
-      if (piece.position != merge.fetched(b.from)) return;
-      if (piece.reports_loss()) return start_over(b.from);
-      from.is_overdue = false;
-      from.end = piece.end;
-      if (merge.buffered(b.from) >= 4 * buffered_records_min) return;  // it has only shown that it is there
-      auto records = piece.decode_records(b.from, shared_.types_to_follow);
+      auto records = piece.decode_records(response.from, shared_.types_to_follow);
       for (auto& r : records) r = storage::reduced_for(view_, *r);
-      merge.add(b.from, records, piece.next, piece.is_last() ? std::optional(piece.round) : std::nullopt);
-      from = {piece.is_waiting ? request_state::waits_for_record : request_state::none, false, piece.end,
-              from.first_end.value_or(piece.end)};
+      merge.add(response.from, records, piece.next, piece.is_last() ? std::optional(from.round) : std::nullopt);
+      from.has_more = from.has_more || !piece.will_notify;
+      from.first_end = from.first_end.value_or(piece.end);
+      shared_.unreadable.clear(reader_, response.from);
     } catch (const decode_error& e) {
-      from.is_overdue = true;
-      return shared_.unreadable.report(reader_, b.from, e.what());
+      merge.mark_silent(response.from);
+      shared_.unreadable.report(reader_, response.from, e.what());
     }
-    shared_.unreadable.clear(reader_, b.from);
     work();
   }
 
@@ -98,31 +100,45 @@ class global_projector : public base_actor {
     telemetry::log(telemetry::level::warn, "a view is built again, because a shard has lost events that it shows",
                    {{"name", view_.resource.collection}, {"shard", std::to_string(lost)}});
     must_start_over_ = true;
-    rows_.reset();
+    drop_rows();
     work();
   }
 
-  void fetch(shard_id from, bool waits) {
-    const auto& merge = rows_->sources();
-    sources_[from].request = waits ? request_state::waits_for_record : request_state::waits_for_answer;
-    const journal_request request{reader_of_view(view_.resource.id.id), merge.fetched(from), merge.round(), 0, waits};
-    shared_.send_to_shard({shared_.settings.place.shard, from, journal_request::context, {}, request.encode()});
-  }
-
+  // A source without news is polled: the view's position must also pass records without events, and a notice can be lost.
   void fetch_as_needed() {
     const auto& merge = rows_->sources();
     for (shard_id from = 0; from < sources_.size(); ++from) {
-      if (merge.is_ignored(from)) continue;
-      const auto& s = sources_[from];
-      const bool needs_answer = !s.first_end || merge.awaits(from);
-      if (needs_answer ? s.request != request_state::waits_for_answer
-                       : s.request == request_state::none && merge.buffered(from) < buffered_records_min)
-        fetch(from, !needs_answer && merge.fetched(from) >= s.end);
+      if (merge.is_ignored(from) || merge.buffered(from) >= buffered_records_min) continue;
+      auto& s = sources_[from];
+      const bool is_silent = merge.is_silent(from);
+      const bool is_urgent = !is_silent && (s.has_more || merge.awaits(from));
+      if (requests_.is_open(from) && !(is_silent ? s.is_needed != is_needed(from) : is_urgent && requests_.is_poll(from))) continue;
+      s.has_more = false;
+      s.is_needed = is_needed(from);
+      s.round = merge.round();
+      const journal_request request{reader_of_view(view_.resource.id.id), merge.fetched(from)};
+      const auto purpose = s.is_needed ? std::string_view(duty_) : std::string_view();
+      is_urgent ? requests_.send(from, request, purpose) : requests_.poll(from, request, purpose);
+    }
+  }
+
+  void mark_silent_sources() {
+    for (shard_id from = 0; from < sources_.size(); ++from)
+      if (requests_.waited(from) >= source_silent_after) rows_->sources().mark_silent(from);
+  }
+
+  // No response may come that would cause the next look.
+  void watch_awaited_sources() {
+    const auto& merge = rows_->sources();
+    for (shard_id from = 0; from < sources_.size() && !will_look_; ++from) {
+      will_look_ = merge.awaits(from) && !merge.is_silent(from);
+      if (will_look_) send_after(this, source_silent_after - requests_.waited(from), look_for_silence{});
     }
   }
 
   void work() try {
-    if (is_busy_ || is_stalled()) return;
+    if (is_busy_) return;
+    if (is_stalled()) return pause(look_at_obstacle_every);
     if (const auto early_ms = writes_at_ms_ - shared_.time.steady_ms(); early_ms > 0) return pause(milliseconds(early_ms));
     const auto state = state_to_work_in();
     if (!state) return;
@@ -134,16 +150,18 @@ class global_projector : public base_actor {
       for (shard_id from = 0; from < shards; ++from)
         if (!storage::reads_shard(shared_.system, view_, {from, shards})) rows_->sources().ignore(from);
     }
+    mark_silent_sources();
     publish_status();
     if (shared_.admission.refusal(change_source::other_shard)) return pause(ask_admission_again_after);
     const auto released = rows_->sources().take(merged_records_per_write);
     for (const auto& r : released) apply(r);
     fetch_as_needed();
+    watch_awaited_sources();
     if (write(*state)) return;
     released.empty() ? publish_status() : pause(milliseconds(0));
   } catch (const storage::projection::finder_unfinished&) {
-    rows_.reset();
-    pause(ask_sources_every);
+    drop_rows();
+    pause(look_at_obstacle_every);
   } catch (const storage::view_failure& e) { fail(e); } catch (const std::exception& e) {
     report(e);
     quit(caf::sec::runtime_error);  // the supervisor starts a new one from the last commit
@@ -176,7 +194,7 @@ class global_projector : public base_actor {
     if (!std::exchange(must_start_over_, false) && !is_clearing &&
         !now->get(storage::table::meta, storage::rebuild_request_key(view_.resource.id.id)))
       return state;
-    rows_.reset();
+    drop_rows();
     if (is_clearing) {
       pause(look_whether_cleared_every);
       return std::nullopt;
@@ -220,11 +238,11 @@ class global_projector : public base_actor {
   }
 
   void fail(const storage::view_failure& failure) {
-    shared_.duties.fail(duty_names::view(view_.resource.collection), failure.what());
+    shared_.duties.fail(duty_, failure.what());
     if (std::exchange(last_error_, failure.what()) != failure.what())
       telemetry::log(telemetry::level::error, "a view is incomplete, and cannot be read until it has applied an event",
                      {{"name", view_.resource.collection}, {"error", failure.what()}});
-    rows_.reset();
+    drop_rows();
     const auto state = storage::state_after(failure, *shared_.store.read());
     append_request request{.guard = guard_};
     request.derived.meta.emplace_back(state.of.key(), state.encode());
@@ -240,7 +258,7 @@ class global_projector : public base_actor {
   }
 
   void report(const std::exception& e) {
-    shared_.duties.fail(duty_names::view(view_.resource.collection), e.what());
+    shared_.duties.fail(duty_, e.what());
     if (std::exchange(last_error_, e.what()) != e.what())
       telemetry::log(telemetry::level::error, "a view could not be updated", {{"name", view_.resource.collection}, {"error", e.what()}});
   }
@@ -253,22 +271,26 @@ class global_projector : public base_actor {
     });
   }
 
+  // Whether the view is behind while this source is silent.
+  bool is_needed(shard_id shard) const { return rows_->sources().deferred() > 0 || may_record_events(shard); }
+
   void publish_status() {
     const auto& merge = rows_->sources();
-    global_view_status status{{}, merge.deferred(), {}};
+    global_view_status status{{}, merge.deferred()};
+    bool lacks_source = false;
     for (shard_id from = 0; from < sources_.size(); ++from) {
       status.positions.push_back(merge.is_ignored(from) ? std::numeric_limits<std::uint64_t>::max() : merge.position(from));
       status.behind += storage::journal_follower::lag(status.positions.back(), sources_[from].end);
-      if (merge.is_silent(from) && (merge.deferred() > 0 || may_record_events(from))) status.silent.push_back(from);
+      lacks_source = lacks_source || (merge.is_silent(from) && is_needed(from));
     }
-    if (status.silent.empty()) note_progress(status.positions);
+    if (!lacks_source) note_progress(status.positions);
     shared_.status.set(std::move(status));
   }
 
   // Under load the view is never at the end of all journals. It has succeeded up to a moment once it has passed their ends of that moment.
   void note_progress(const std::vector<std::uint64_t>& positions) {
     if (!goal_.empty() && !std::ranges::equal(positions, goal_, std::greater_equal())) return;
-    if (!goal_.empty()) shared_.duties.succeed(duty_names::view(view_.resource.collection), goal_ms_);
+    if (!goal_.empty()) shared_.duties.succeed(duty_, goal_ms_);
     goal_.clear();
     for (shard_id from = 0; from < sources_.size(); ++from) goal_.push_back(may_record_events(from) ? sources_[from].end : 0);
     goal_ms_ = shared_.time.steady_ms();
@@ -280,12 +302,14 @@ class global_projector : public base_actor {
   const view_declaration& view_;
   const fence guard_;
   const std::string reader_ = "The view /" + view_.resource.collection;
+  const std::string duty_ = duty_names::view(view_.resource.collection);
   std::unique_ptr<storage::global_view> rows_;
-  std::vector<source> sources_;
+  std::vector<source> sources_;  // by shard; empty without `rows_`
+  shard_requests<journal_request> requests_{&shared_.network, address()};
   bool is_busy_ = true;            // a commit or a pause is under way
   std::uint64_t stalled_by_ = 0;   // an injected fault
   std::int64_t writes_at_ms_ = 0;  // not earlier
-  bool must_start_over_ = false;
+  bool must_start_over_ = false, will_look_ = false;
   std::string last_error_;
 };
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <vector>
 
 #include "actors/dispatch/directory.hpp"
@@ -13,7 +12,7 @@
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/admission_policy.hpp"
-#include "actors/network/message_batch.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 #include "actors/network/unreadable_input.hpp"
 #include "core/base/process/synchronized.hpp"
 #include "core/base/telemetry/duty.hpp"
@@ -24,7 +23,6 @@ namespace crema::actors {
 struct global_view_status {
   std::vector<std::uint64_t> positions;  ///< by shard; the highest number if it is not read. Empty: its projector has not begun
   std::uint64_t behind = 0;              ///< offsets of all shards, as far as these have told, and deferred records
-  std::vector<shard_id> silent;          ///< shards that it waits for, and that do not answer
 };
 
 struct global_projector_dependencies : shard_dependencies {
@@ -32,7 +30,7 @@ struct global_projector_dependencies : shard_dependencies {
   fault_registry& faults;
   span_recorder& spans;
   actors::directory& directory;
-  const std::function<void(const message_batch&)>& send_to_shard;
+  request_endpoint& network;
   synchronized<global_view_status>& status;
   const type_catalog& types_to_follow;
   unreadable_input& unreadable;

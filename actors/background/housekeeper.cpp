@@ -46,7 +46,7 @@ class housekeeper : public base_actor {
       send_to(this, scrub_on{});
       send_to(this, scrub_more_states{});
     }
-    eraser_.emplace(shared_.for_eraser,
+    eraser_.emplace(shared_.for_eraser, address(),
                     [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), erase_on{}); });
     return handle(
         [this](look_after) {
@@ -59,10 +59,8 @@ class housekeeper : public base_actor {
           forgetting_ = false;
           if (some.go_on) forget_keys();
         },
-        [this](erasure_update& update) {
-          eraser_->receive(std::move(update));
-          step_eraser();
-        },
+        [this](erasure_update& update) { pass_to_eraser(update); }, [this](incoming<erasure_copy>& copy) { pass_to_eraser(copy); },
+        [this](response_to<erasure_copy>& copy) { pass_to_eraser(copy); },
         [this](erase_on m) {
           if (m.timer == 0 || m.timer == erase_timers_) step_eraser();
         },
@@ -84,10 +82,17 @@ class housekeeper : public base_actor {
   const char* name() const override { return "crema.housekeeper"; }
 
  private:
+  void pass_to_eraser(auto& message) try {
+    eraser_->receive(std::move(message));
+    step_eraser();
+  } catch (const std::exception& e) { report_unreadable_erasures(e); }
+
   void step_eraser() try {
     const process::critical_section with_snapshot;
     if (const auto pause = eraser_->step()) send_after(this, *pause, erase_on{++erase_timers_});
-  } catch (const std::exception& e) {
+  } catch (const std::exception& e) { report_unreadable_erasures(e); }
+
+  void report_unreadable_erasures(const std::exception& e) {
     telemetry::log(telemetry::level::error, "cannot read the stored erasures", {{"error", e.what()}});
     send_after(this, look_every, erase_on{++erase_timers_});
   }

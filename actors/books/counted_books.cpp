@@ -14,14 +14,15 @@ namespace {
 
 constexpr std::size_t counted_records_per_turn = 2000;
 constexpr std::size_t recent_owed_max = 8192;
-constexpr int unanswered_requests_max = 5;  // beyond this, the other shard counts as silent
 
 }  // namespace
 
-counted_books::counted_books(const locator& locations, const type_catalog& types, const storage::store& from)
+counted_books::counted_books(const locator& locations, const type_catalog& types, const storage::store& from,
+                             std::function<bool(shard_id)> is_silent)
     : locations_(locations),
       types_(types),
       store_(from),
+      is_silent_(std::move(is_silent)),
       sums_(locations.system, locations.settings.books_open_max),
       log_(types, 1),
       peers_(storage::book_peers(locations.system, locations.settings.place)) {
@@ -138,32 +139,27 @@ std::uint64_t counted_books::changes() {
   return log_.position() + foreign_pieces_;
 }
 
-// While a number is out of balance, only the other shards can tell that its amounts are missing, rather than late.
 counted_books::exchange counted_books::next_exchange(shard_id with) {
   const lock_guard lock(mutex_);
-  auto& p = peers_[with];
+  const auto& p = peers_[with];
   if (with == shard_) return {};
-  exchange next{std::nullopt, p.confirmed < p.owed_before};
-  if (p.has_more || !sums_.balanced()) {
-    next.request = request_for(p);
-    p.unanswered = std::min(p.unanswered + 1, unanswered_requests_max + 1);
-  } else {
-    p.unanswered = 0;
-  }
-  return next;
+  return {{journal_reader_id::books, p.position, digest_},
+          p.has_more,
+          !sums_.balanced(),
+          p.confirmed < p.owed_before ? std::optional(amounts_notice{p.owed_before}) : std::nullopt};
 }
 
-std::optional<journal_request> counted_books::receive(shard_id from, const journal_piece& piece) {
+void counted_books::confirm(shard_id by, std::uint64_t position) {
+  const lock_guard lock(mutex_);
+  peers_[by].confirmed = std::max(peers_[by].confirmed, position);
+}
+
+void counted_books::receive(shard_id from, const journal_piece& piece) {
   const auto records = piece.decode_records(from, types_);
   const lock_guard lock(mutex_);
-  if (from >= peers_.size() || from == shard_) return std::nullopt;
   auto& p = peers_[from];
-  if (piece.position == 0) return request_for(p);  // which also confirms what is counted
-  if (piece.position != p.position) return std::nullopt;
-  if (piece.reports_loss()) {
-    start_over();
-    return std::nullopt;
-  }
+  if (piece.position != p.position) return;
+  if (piece.reports_loss()) return start_over();
   const book_sums::entry_filter is_here = [&](const book_declaration& of, const book_entry& entry, std::uint64_t number) {
     return home_of(of, entry, number, from) == shard_;
   };
@@ -171,11 +167,6 @@ std::optional<journal_request> counted_books::receive(shard_id from, const journ
   if (!records.empty()) ++foreign_pieces_;
   p.position = piece.next;
   p.has_more = !piece.is_last();
-  p.unanswered = 0;
-  if (!p.has_more && records.empty()) return std::nullopt;
-  auto next = request_for(p);
-  next.waits = !p.has_more;  // it only confirms: the source tells when it has further amounts
-  return next;
 }
 
 bool counted_books::has_amount_for(shard_id to, const storage::raw_record& raw) {
@@ -202,9 +193,8 @@ std::optional<journal_piece> counted_books::serve(shard_id to, const journal_req
   catch_up();
   const bool has_same_books = to < peers_.size() && request.digest == digest_;
   if (has_same_books && log_.is_behind()) return std::nullopt;
-  journal_piece piece{request.reader, request.position, request.round};
+  journal_piece piece{request.position};
   if (to < peers_.size()) peers_[to].confirmed = std::max(peers_[to].confirmed, request.position);  // a request may be late
-  if (request.waits) return std::nullopt;
   if (has_same_books && request.position >= peers_[to].owed_before) {
     piece.next = piece.end = std::max(request.position, log_.position());
     return piece;
@@ -225,14 +215,14 @@ std::optional<journal_piece> counted_books::serve(shard_id to, const journal_req
 }
 
 counted_books::view counted_books::look(timestamp now, std::chrono::seconds pending, std::size_t listed_max) {
+  bool has_silent_peer = false;
+  for (shard_id shard = 0; shard < peer_count_; ++shard) has_silent_peer = has_silent_peer || is_silent_(shard);
   const lock_guard lock(mutex_);
   catch_up();
   timestamp broken_before{now.ms - std::chrono::milliseconds(pending).count()};
   if (began_.ms == 0 || began_.ms >= broken_before.ms) broken_before = {};
-  // Once the sums balance, next_exchange() stops polling the other shards. Earlier unanswered requests then no longer matter.
-  const bool has_all = std::ranges::none_of(peers_, [is_balanced = sums_.balanced()](const peer& p) {
-    return p.has_more || (!is_balanced && p.unanswered > unanswered_requests_max);
-  });
+  // Once the sums balance, a silent shard no longer matters.
+  const bool has_all = std::ranges::none_of(peers_, &peer::has_more) && (sums_.balanced() || !has_silent_peer);
   const bool has_given_all = std::ranges::all_of(peers_, [](const peer& p) { return p.confirmed >= p.owed_before; });
   view v{log_.position(), at_, {}};
   for (std::size_t i = 0; i < locations_.system.books.size(); ++i) {

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -26,8 +27,9 @@ namespace crema::actors {
 
 class counted_books {
  public:
-  /// Resumes from the stored checkpoint, or from the first event. The arguments outlive it.
-  counted_books(const locator& locations, const type_catalog& types, const storage::store& from);
+  /// Resumes from the stored checkpoint, or from the first event. The references outlive it. `is_silent` tells whether a shard leaves the
+  /// bookkeeper's requests unanswered.
+  counted_books(const locator& locations, const type_catalog& types, const storage::store& from, std::function<bool(shard_id)> is_silent);
 
   /// Call it when commits begin to be added. Earlier ones must be read.
   void resume();
@@ -40,16 +42,20 @@ class counted_books {
   /// Increases whenever a new checkpoint would save work after a restart.
   std::uint64_t changes();
 
-  /// What to send to another shard at intervals, while it is not empty for all of them.
+  /// What is to be exchanged with another shard.
   struct exchange {
-    std::optional<journal_request> request;
-    bool has_amounts = false;  ///< for that shard, which has not confirmed them
+    journal_request request{};               ///< for its next piece
+    bool has_more = false;                   ///< it is known to have such a piece
+    bool is_in_doubt = false;                ///< a number is out of balance, and only that shard can tell whether amounts are missing
+    std::optional<amounts_notice> notice{};  ///< this shard has amounts for it, which it has not confirmed
   };
   shard_id peers() const noexcept { return peer_count_; }
   exchange next_exchange(shard_id with);
-  /// Returns the next request, or the confirmation of the last piece. Throws decode_error.
-  std::optional<journal_request> receive(shard_id from, const journal_piece& piece);
-  /// The records with amounts for another shard. Nothing for a request that waits, or while this shard is counting its own journal.
+  /// Counts the piece, unless the books have started over since its request. Throws decode_error.
+  void receive(shard_id from, const journal_piece& piece);
+  /// Another shard has counted this shard's records before `position`.
+  void confirm(shard_id by, std::uint64_t position);
+  /// The records with amounts for another shard. Nothing while this shard is counting its own journal.
   /// Throws storage_error or decode_error.
   std::optional<journal_piece> serve(shard_id to, const journal_request& request);
 
@@ -79,7 +85,6 @@ class counted_books {
   struct peer : storage::stored_books::peer {
     std::uint64_t confirmed = 0;  // it has counted this shard's records before this sequence
     bool has_more = true;
-    int unanswered = 0;                // requests
     std::deque<std::uint64_t> recent;  // the last records with an amount for it, so that serve() need not decode the others
 
     void note_owed(std::uint64_t sequence);
@@ -90,12 +95,12 @@ class counted_books {
   void count_events(const storage::journal_record& r, const book_sums::entry_filter& filter = {}) REQUIRES(mutex_);
   shard_id home_of(const book_declaration& of, const book_entry& entry, std::uint64_t number, shard_id recorder) const;
   bool has_amount_for(shard_id to, const storage::raw_record& raw) REQUIRES(mutex_);
-  journal_request request_for(const peer& p) const REQUIRES(mutex_) { return {journal_reader_id::books, p.position, 0, digest_}; }
   void catch_up() REQUIRES(mutex_);
 
   const locator& locations_;
   const type_catalog& types_;
   const storage::store& store_;
+  const std::function<bool(shard_id)> is_silent_;
   const shard_id shard_ = locations_.settings.place.shard;
   mutex mutex_ ACQUIRED_BEFORE(waiting_mutex_);
   book_sums sums_ GUARDED_BY(mutex_);

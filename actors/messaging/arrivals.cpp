@@ -15,10 +15,9 @@ namespace crema::actors {
 namespace {
 
 struct predecessor_is_on_disk {};
-struct ask_senders_again {};
+struct look_at_senders {};
 struct inquiry_is_due {
-  shard_id from = 0;
-  outbox_inquiry question;
+  incoming<outbox_inquiry> inquiry;
 };
 
 // Records each message from another shard exactly once: the sender's position is stored in the same record as its messages. They are then
@@ -36,16 +35,19 @@ class arrivals : public base_actor {
                   },
                   [this](const timer_clearance& wanted) {
                     gate_.request(wanted);
-                    keep_asking();
+                    keep_looking();
                   },
-                  [this](ask_senders_again) {
-                    will_ask_ = false;
-                    gate_.ask_again();
-                    keep_asking();
+                  [this](look_at_senders) {
+                    will_look_ = false;
+                    gate_.count_silence();
+                    keep_looking();
                   },
-                  [this](const message_batch& b) { receive_inquiry(b); },
-                  [this](const inquiry_is_due& m) { gate_.answer(m.from, m.question); });
+                  [this](const response_to<outbox_inquiry>& answer) { gate_.take_answer(answer); },
+                  [this](const incoming<outbox_inquiry>& inquiry) { shared_.journal.after_durable(this, inquiry_is_due{inquiry}); },
+                  [this](const inquiry_is_due& m) { m.inquiry.respond(gate_.answer(m.inquiry.from, m.inquiry.what)); });
   }
+
+  void on_exit() override { gate_.cancel(); }
 
   const char* name() const override { return "crema.arrivals"; }
 
@@ -56,17 +58,8 @@ class arrivals : public base_actor {
     return !shared_.admission.refusal(change_source::other_shard) && shared_.dispatcher.has_capacity(index_of(b));
   }
 
-  void keep_asking() {
-    if (gate_.is_asking() && !std::exchange(will_ask_, true)) send_after(this, timer_gate::ask_every, ask_senders_again{});
-  }
-
-  void receive_inquiry(const message_batch& b) try {
-    const auto inquiry = outbox_inquiry::decode(b.messages);
-    if (!inquiry.is_answer) return shared_.journal.after_durable(this, inquiry_is_due{b.from, inquiry});
-    gate_.take_answer(b.from, inquiry);
-  } catch (const decode_error& e) {
-    telemetry::log(telemetry::level::error, "cannot read an inquiry from another shard",
-                   {{"shard", std::to_string(b.from)}, {"why", e.what()}});
+  void keep_looking() {
+    if (gate_.is_waiting() && !std::exchange(will_look_, true)) send_after(this, timer_gate::look_every, look_at_senders{});
   }
 
   storage::message_id& last_from(shard_id from, stored_id context) {
@@ -76,28 +69,27 @@ class arrivals : public base_actor {
   }
 
   // Returns false at a message that this version cannot read. That one and all later ones stay in the sender's outbox.
-  bool decode(const message_batch& b, std::vector<storage::stored_message>& into) const {
+  bool decode(shard_id from, const message_batch& b, std::vector<storage::stored_message>& into) const {
     const auto reader = "The context " + in_quotes(shared_.system.contexts[index_of(b)].name);
     try {
       for (wire::reader in(b.messages); !in.done();) into.push_back(storage::decode_message(in, shared_.types));
     } catch (const decode_error& e) {
-      shared_.unreadable.report(reader, b.from, e.what());
+      shared_.unreadable.report(reader, from, e.what());
       return false;
     }
-    shared_.unreadable.clear(reader, b.from);
+    shared_.unreadable.clear(reader, from);
     return true;
   }
 
   void take(const incoming_batch& a) {
     const auto& b = a.what;
     std::vector<storage::stored_message> fresh;
-    const bool is_readable = decode(b, fresh);
-    std::erase_if(fresh, [&](const auto& m) { return m.ref.id <= last_from(b.from, b.context); });
-    if (!record(b, std::move(fresh))) return quit();
+    const bool is_readable = decode(a.from, b, fresh);
+    std::erase_if(fresh, [&](const auto& m) { return m.ref.id <= last_from(a.from, b.context); });
+    if (!record(a.from, b, std::move(fresh))) return quit();
     if (!is_readable) return;
-    const auto confirm = [done = a.done, receipt = batch_receipt{b.from, b.to, b.context, b.last}, &log = shared_.journal,
-                          recorded_in = recorded_in_]() mutable {
-      receipt.next_sequence = log.durable();
+    const auto confirm = [done = a.done, &log = shared_.journal, recorded_in = recorded_in_] {
+      const batch_receipt receipt{log.durable()};
       assert_that(recorded_in < receipt.next_sequence, "a receipt leaves only after its messages are durable");
       done(receipt);
     };
@@ -105,11 +97,11 @@ class arrivals : public base_actor {
   }
 
   // Returns false if the journal refuses.
-  bool record(const message_batch& b, std::vector<storage::stored_message> messages) {
+  bool record(shard_id from, const message_batch& b, std::vector<storage::stored_message> messages) {
     if (messages.empty()) return true;
     const auto last = messages.back().ref.id;
     assert_that(is_ready_, "messages are recorded only after the predecessor's position is durable");
-    assert_that(last_from(b.from, b.context) < messages.front().ref.id, "a message from another shard is recorded once");
+    assert_that(last_from(from, b.context) < messages.front().ref.id, "a message from another shard is recorded once");
     for (auto& m : messages) {
       m.first_id = m.ref.id;
       m.causation = 0;  // this record's: sequences of another shard mean nothing here
@@ -119,11 +111,11 @@ class arrivals : public base_actor {
     }
     // Effects follow their cause in the merged event stream. The receipt makes the commit urgent.
     append_request request{.record = shared_.records.new_record({index_of(b), 0, {}}), .not_before = last.sequence + 1, .deferrable = true};
-    request.record->arrived_from = b.from;
+    request.record->arrived_from = from;
     request.record->messages = std::move(messages);
     const auto written = shared_.journal.append(std::move(request));
     if (!written) return false;
-    last_from(b.from, b.context) = last;
+    last_from(from, b.context) = last;
     recorded_in_ = written->sequence;
     for (const auto& m : written->messages) {
       if (shared_.system.contexts[m.to.context].creates_child(m.payload.type())) shared_.contexts[m.to.context].note_allocated(m.to.id);
@@ -135,10 +127,10 @@ class arrivals : public base_actor {
   const arrivals_dependencies shared_;
   bool is_ready_ = false;                                               // the predecessor's appends are durable
   std::map<std::pair<shard_id, stored_id>, storage::message_id> last_;  // the last message appended
-  timer_gate gate_{shared_,
+  timer_gate gate_{shared_, address(),
                    [this](shard_id from, stored_id context) { return is_ready_ ? last_from(from, context) : storage::message_id{}; }};
   std::uint64_t recorded_in_ = 0;  // the sequence of its last record
-  bool will_ask_ = false;
+  bool will_look_ = false;
 };
 
 }  // namespace

@@ -17,6 +17,7 @@ namespace crema::actors {
 
 /// `done` is called on any thread once the messages are durable here. If it is not called, they must be resent.
 struct incoming_batch {
+  shard_id from = 0;
   message_batch what;
   std::function<void(const batch_receipt&)> done;
   bool was_lost = false;  ///< they have arrived before, so they need no admission

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/network/incoming.hpp"
 #include "actors/network/journal_message.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "storage/layout/lost_records.hpp"
@@ -54,9 +55,11 @@ class journal_server : public base_actor {
       if (events->note(*done) && events->is_awaited.exchange(false)) send_to(caf::actor_cast<caf::actor>(self), view_has_event{});
     });
     unseen_before_ = shared_.journal.durable();
-    return handle([this](const message_batch& b) { guarded([&] { serve(b.from, journal_request::decode(b.messages)); }); },
+    return handle([this](const incoming<journal_request>& request) { serve(request); },
                   [this](view_has_event) {
-                    for (const auto& waiting : std::exchange(waiting_, {})) guarded([&] { serve(waiting.first.first, waiting.second); });
+                    for (const auto& [waiting, position] : std::exchange(waiting_, {}))
+                      if (const auto [shard, reader] = waiting; !waits(shard, reader, position))
+                        shared_.network.send(shard, event_notice{reader});
                   });
   }
 
@@ -66,41 +69,34 @@ class journal_server : public base_actor {
 
  private:
   // Without an answer, the reader reports this shard as silent.
-  void guarded(const std::function<void()>& work) try { work(); } catch (const std::exception& e) {
+  void serve(const incoming<journal_request>& request) try {
+    const auto& wanted = request.what;
+    const bool is_for_books = wanted.reader == journal_reader_id::books;
+    waiting_.erase({request.from, wanted.reader});
+    if (storage::has_read_lost_records(*shared_.store.read(), wanted.position)) return request.respond({wanted.position});
+    auto piece = is_for_books ? shared_.books.serve(request.from, wanted) : read(wanted);
+    if (!piece) return;
+    piece->will_notify = !is_for_books && piece->is_last() && waits(request.from, wanted.reader, piece->next);
+    request.respond(std::move(*piece));
+  } catch (const std::exception& e) {
     if (std::exchange(last_error_, e.what()) != e.what())
       telemetry::log(telemetry::level::error, "cannot send the journal to a view or book of another shard", {{"error", e.what()}});
   }
 
-  void serve(shard_id to, const journal_request& request) {
-    waiting_.erase({to, request.reader});
-    if (storage::has_read_lost_records(*shared_.store.read(), request.position))
-      return send_piece(to, {request.reader, request.position, request.round});
-    if (request.waits && request.reader != journal_reader_id::books && waits(to, request)) return;
-    auto piece = request.reader == journal_reader_id::books ? shared_.books.serve(to, request) : read(request);
-    if (!piece) return;
-    piece->is_waiting = request.reader != journal_reader_id::books && !request.waits && piece->is_last() &&
-                        waits(to, {request.reader, piece->next, request.round, 0, true});
-    send_piece(to, *piece);
-  }
-
-  // Returns false if there is an event for the view already. A view of another version asks again by itself.
-  bool waits(shard_id to, const journal_request& request) {
+  // Returns false if there is an event for the view already. A view of another version finds its events by polling.
+  bool waits(shard_id shard, journal_reader_id reader, std::uint64_t position) {
     const auto& views = shared_.system.views;
-    const auto view = std::ranges::find(views, request.reader, [](const view_declaration& v) { return reader_of_view(v.resource.id.id); });
+    const auto view = std::ranges::find(views, reader, [](const view_declaration& v) { return reader_of_view(v.resource.id.id); });
     events_->is_awaited = true;  // first, so that no commit is missed
-    if (view != views.end() && std::max(unseen_before_, events_->ends[view->index].load()) > request.position) return false;
-    waiting_.emplace(std::pair(to, request.reader), request);
+    if (view != views.end() && std::max(unseen_before_, events_->ends[view->index].load()) > position) return false;
+    waiting_.emplace(std::pair(shard, reader), position);
     return true;
-  }
-
-  void send_piece(shard_id to, const journal_piece& piece) const {
-    shared_.send_to_shard({shared_.settings.place.shard, to, journal_piece::context, {}, piece.encode()});
   }
 
   // A reverted shard has records of its own among the lost ones. A piece that ended there would make its reader start over.
   std::optional<journal_piece> read(const journal_request& request) const {
     const auto now = shared_.store.read();
-    journal_piece piece{request.reader, request.position, request.round, request.position, storage::next_sequence(*now)};
+    journal_piece piece{request.position, request.position, storage::next_sequence(*now)};
     if (piece.is_last()) return piece;
     storage::journal_follower log(shared_.types, request.position);
     const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
@@ -114,8 +110,8 @@ class journal_server : public base_actor {
 
   const journal_server_dependencies shared_;
   const std::shared_ptr<projected_events> events_ = std::make_shared<projected_events>(shared_.system);
-  std::map<std::pair<shard_id, journal_reader_id>, journal_request> waiting_;
-  std::uint64_t unseen_before_ = 0;  // these records may have any event
+  std::map<std::pair<shard_id, journal_reader_id>, std::uint64_t> waiting_;  // the position up to which each view has read
+  std::uint64_t unseen_before_ = 0;                                          // these records may have any event
   std::string last_error_;
   int listener_ = 0;
 };

@@ -1,41 +1,45 @@
-// Asks another shard what it has stored for a context of this one. It travels in a message_batch, and gets no receipt. Format:
-// docs/formats/peer-protocol.md. FROZEN.
+// Asks another shard what it has stored for a context of this one. Format: docs/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "actors/network/requests/message_kind.hpp"
 #include "core/encoding/wire.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
 
-struct outbox_inquiry {
-  /// Marks the batch. No context has this id.
-  static constexpr stored_id context{stored_id_count + 6};
-
-  bool is_answer = false;
-  std::uint64_t session = 0, round = 0;  ///< of the shard that asks
-  stored_id receiver{};
-  storage::message_id last{};  ///< in an answer: the last message in the outbox; 0: there is none
+struct outbox_end {
+  storage::message_id last{};  ///< the last message in the outbox; 0: there is none
 
   std::string encode() const {
     wire::writer out;
-    out.byte(is_answer);
-    out.fixed64(session);
-    for (const auto n : {round, std::uint64_t{to_number(receiver)}, last.sequence, std::uint64_t{last.index}}) out.varint(n);
+    out.varint(last.sequence);
+    out.varint(last.index);
     return out.str();
   }
   /// Throws decode_error.
-  static outbox_inquiry decode(std::string_view bytes) {
+  static outbox_end decode(std::string_view bytes) {
     wire::reader in(bytes);
-    return {in.byte() != 0,
-            in.fixed64(),
-            in.varint(),
-            static_cast<stored_id>(in.varint()),
-            {in.varint(), static_cast<std::uint32_t>(in.varint())}};
+    return {{in.varint(), static_cast<std::uint32_t>(in.varint())}};
   }
+};
+
+struct outbox_inquiry {
+  static constexpr auto kind = message_kind::inquire_outbox;
+  using response = outbox_end;
+
+  stored_id receiver{};  ///< the context
+
+  std::string encode() const {
+    wire::writer out;
+    out.varint(to_number(receiver));
+    return out.str();
+  }
+  /// Throws decode_error.
+  static outbox_inquiry decode(std::string_view bytes) { return {static_cast<stored_id>(wire::reader(bytes).varint())}; }
 };
 
 }  // namespace crema::actors

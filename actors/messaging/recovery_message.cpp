@@ -2,12 +2,33 @@
 
 namespace crema::actors {
 
-std::string recovery_message::encode() const {
-  std::string head(1, static_cast<char>(is));
-  known.encode(head);
+std::string greeting_reply::encode() const {
+  std::string bytes;
+  known.encode(bytes);
+  wire::put_varint(bytes, next_sequence);
+  return bytes;
+}
+
+greeting_reply greeting_reply::decode(std::string_view bytes) {
+  wire::reader in(bytes);
+  return {storage::lineage::decode(in), in.varint()};
+}
+
+std::string recovery_inquiry::encode() const {
   wire::writer out;
-  out.raw(head);
-  for (const auto n : {fork, position, next}) out.varint(n);
+  out.varint(fork);
+  out.varint(position);
+  return out.str();
+}
+
+recovery_inquiry recovery_inquiry::decode(std::string_view bytes) {
+  wire::reader in(bytes);
+  return {in.varint(), in.varint()};
+}
+
+std::string recovery_piece::encode() const {
+  wire::writer out;
+  out.varint(next);
   out.varint(verdicts.size());
   for (const auto& [chain, sequence] : verdicts) {
     storage::put_chain_id(out, chain);
@@ -25,9 +46,9 @@ std::string recovery_message::encode() const {
   return out.str();
 }
 
-recovery_message recovery_message::decode(std::string_view bytes) {
+recovery_piece recovery_piece::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  recovery_message m{static_cast<kind>(in.byte()), storage::lineage::decode(in), in.varint(), in.varint(), in.varint()};
+  recovery_piece m{in.varint()};
   for (auto left = in.varint(); left > 0; --left) {
     const auto chain = storage::read_chain_id(in);
     m.verdicts.emplace_back(chain, in.varint());

@@ -1,11 +1,12 @@
 #include "actors/messaging/relay.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
 #include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/network/message_batch.hpp"
+#include "actors/network/shard_requests.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
@@ -16,16 +17,11 @@ namespace crema::actors {
 namespace {
 
 constexpr std::size_t batch_messages_max = 1000, batch_bytes_max = 256U << 10U;
-constexpr milliseconds send_again_after{500};
 
 struct lane_is_on_disk {};
-struct look_for_receipt {
-  storage::message_id of;
-};
 
 // Sends one outbox lane to a context in another shard, one batch at a time, and waits for each receipt. This preserves order, and limits a
-// stalled receiver to one batch. If a batch or receipt is lost, the batch is resent to that shard's leader, where `arrivals` deduplicates
-// it.
+// stalled receiver to one batch. If a batch or receipt is lost, the request layer repeats the batch, and `arrivals` deduplicates it.
 class relay : public base_actor {
  public:
   relay(caf::actor_config& cfg, const relay_dependencies& shared, fence guard)
@@ -46,20 +42,16 @@ class relay : public base_actor {
           wait_for_disk();
           send_next();
         },
-        [this](const batch_receipt& r) { receive_receipt(r); },
-        [this](const look_for_receipt& m) {
-          if (under_way_ && under_way_->what.last == m.of) send_now();
+        [this](const response_to<message_batch>& receipt) {
+          if (batch_.accept(receipt)) consume(receipt.what);
         });
   }
+
+  void on_exit() override { batch_.cancel_all(); }
 
   const char* name() const override { return "crema.relay"; }
 
  private:
-  struct sent {
-    message_batch what;
-    std::vector<storage::outbox_ref> refs;
-  };
-
   // Only durable messages are sent.
   void wait_for_disk() {
     if (recorded_in_ == 0 || std::exchange(waits_for_disk_, true)) return;
@@ -68,51 +60,38 @@ class relay : public base_actor {
   }
 
   void send_next() {
-    if (under_way_) return;
-    under_way_ = read_next();
-    if (under_way_) send_now();
-  }
-
-  void send_now() {
-    assert_that(under_way_ && taken_ < under_way_->what.last, "only messages without a receipt are sent");
-    shared_.send_to_shard(under_way_->what);
-    send_after(this, send_again_after, look_for_receipt{under_way_->what.last});
-  }
-
-  std::optional<sent> read_next() const {
-    sent next{{shared_.settings.place.shard, to_, shared_.types.contexts[guard_.where.context], {}, {}}, {}};
-    auto& messages = next.what.messages;
+    if (!under_way_.empty()) return;
+    message_batch next{shared_.types.contexts[guard_.where.context]};
     const auto prefix = storage::lane_prefix(guard_.where, shared_.types);
     const auto now = shared_.store.read();
     const auto at = storage::open_lane(*now, prefix);
     for (bool there = at->seek(storage::outbox_key({guard_.where, {taken_.sequence, taken_.index + 1}}, shared_.types));
-         there && at->key().starts_with(prefix) && next.refs.size() < batch_messages_max && messages.size() < batch_bytes_max;
+         there && at->key().starts_with(prefix) && under_way_.size() < batch_messages_max && next.messages.size() < batch_bytes_max;
          there = at->next()) {
-      next.refs.push_back(storage::parse_outbox_key(at->key(), shared_.types));
-      messages.append(at->value().substr(1));  // skips the tag that distinguishes open records
+      under_way_.push_back(storage::parse_outbox_key(at->key(), shared_.types));
+      next.messages.append(at->value().substr(1));  // skips the tag that distinguishes open records
     }
-    if (next.refs.empty()) return std::nullopt;
-    next.what.last = next.refs.back().id;
-    return next;
+    if (under_way_.empty()) return;
+    assert_that(taken_ < under_way_.front().id, "only messages without a receipt are sent");
+    batch_.send(to_, std::move(next));
   }
 
-  void receive_receipt(const batch_receipt& r) {
-    if (!under_way_ || r.last != under_way_->what.last) return;  // a duplicate receipt for a resent batch
+  void consume(const batch_receipt& r) {
+    taken_ = under_way_.back().id;
     const auto consumption = shared_.records.new_record({guard_.where.context, 0, {}});
-    consumption->consumed = std::move(under_way_->refs);
+    consumption->consumed = std::exchange(under_way_, {});
     if (!shared_.journal.append(
             {.guard = guard_, .record = consumption, .not_before = r.next_sequence, .deferrable = true, .is_bookkeeping = true}))
       return quit();
-    taken_ = r.last;
-    under_way_.reset();
     send_next();
   }
 
   const relay_dependencies shared_;
   const fence guard_;
   const shard_id to_;
-  storage::message_id taken_;  // the last one that the other shard has
-  std::optional<sent> under_way_;
+  storage::message_id taken_;                   // the last one that the other shard has
+  std::vector<storage::outbox_ref> under_way_;  // the messages of the batch that has no receipt yet
+  shard_requests<message_batch> batch_{&shared_.network, address()};
   std::uint64_t recorded_in_ = 0;  // the last record with a message, unless it is awaited
   bool waits_for_disk_ = true;
 };

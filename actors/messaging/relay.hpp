@@ -8,19 +8,17 @@
 // - A relay starts after a barrier in its own epoch, so its predecessor can consume nothing afterwards.
 #pragma once
 
-#include <functional>
-
 #include "actors/dispatch/directory.hpp"
 #include "actors/execution/base_actor.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "actors/network/message_batch.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 
 namespace crema::actors {
 
 struct relay_dependencies : shard_dependencies {
   record_clock& records;
-  const std::function<void(const message_batch&)>& send_to_shard;
+  request_endpoint& network;
   actors::directory& directory;
 };
 

@@ -7,6 +7,7 @@
 
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/recovery_message.hpp"
+#include "actors/network/shard_requests.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
@@ -17,16 +18,13 @@ namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds first_greeting_pause{50}, longest_greeting_pause{1000};
 constexpr std::size_t records_per_recovery_piece = 2000;
 // Margins for what clients have seen, and no partner.
 constexpr std::uint64_t sequences_skipped = 10'000'000, numbers_skipped = 1000;
 
 struct recovery_is_on_disk {};
-struct ask_partners_again {};
 struct inquiry_is_answerable {
-  shard_id partner = 0;
-  recovery_message inquiry;
+  incoming<recovery_inquiry> inquiry;
 };
 struct piece_is_recorded {
   shard_id from = 0;
@@ -38,56 +36,37 @@ class shard_recovery : public base_actor {
   shard_recovery(caf::actor_config& cfg, const shard_recovery_dependencies& shared) : base_actor(cfg), shared_(shared) {}
 
   caf::behavior make_behavior() override {
-    if (shared_.partners.is_recovering()) shared_.journal.after_durable(this, recovery_is_on_disk{});
-    send_to(this, ask_partners_again{});
-    return handle([this](const message_batch& b) { receive(b); }, [this](greet_partner m) { send(m.which, {kind::greeting}); },
-                  [this](ask_partners_again) {
-                    if (!ask_partners() && !shared_.partners.is_recovering()) return;
-                    send_after(this, std::exchange(pause_, std::min(2 * pause_, longest_greeting_pause)), ask_partners_again{});
-                  },
-                  [this](recovery_is_on_disk) { continue_recovery(); }, [this](const inquiry_is_answerable& m) { send_piece(m); },
-                  [this](const piece_is_recorded& m) { advance(m); });
+    shared_.partners.is_recovering() ? void(shared_.journal.after_durable(this, recovery_is_on_disk{})) : greet_all({});
+    return handle(
+        [this](const incoming<shard_greeting>& m) {
+          m.respond({shared_.partners.known_of(m.from), shared_.journal.next_sequence()});
+        },
+        [this](response_to<shard_greeting>& reply) {
+          if (greetings_.accept(reply)) take_reply(reply.from, std::move(reply.what));
+        },
+        [this](greet_partner m) {
+          if (!pending_ || !greetings_.is_open(m.which)) greetings_.send(m.which, {});
+        },
+        [this](recovery_is_on_disk) { continue_recovery(); },
+        [this](const incoming<recovery_inquiry>& m) { shared_.journal.after_durable(this, inquiry_is_answerable{m}); },
+        [this](const inquiry_is_answerable& m) { send_piece(m.inquiry); },
+        [this](response_to<recovery_inquiry>& piece) {
+          if (inquiries_.accept(piece)) take_piece(piece.from, std::move(piece.what));
+        },
+        [this](const piece_is_recorded& m) { advance(m); });
+  }
+
+  void on_exit() override {
+    greetings_.cancel_all();
+    inquiries_.cancel_all();
   }
 
   const char* name() const override { return "crema.shard_recovery"; }
 
  private:
-  using kind = recovery_message::kind;
-
-  void send(shard_id to, const recovery_message& m) const {
-    shared_.partners.send({place_.shard, to, partner_shards::recovery_context, {}, m.encode()});
-  }
-
-  void receive(const message_batch& b) try {
-    if (!shared_.partners.examine(b.from, b.stamp)) return;
-    auto m = recovery_message::decode(b.messages);
-    switch (m.is) {
-      case kind::greeting:
-        return send(b.from, {.is = kind::reply, .known = shared_.partners.known_of(b.from), .next = shared_.journal.next_sequence()});
-      case kind::reply: return take_reply(b.from, std::move(m));
-      case kind::inquiry: return shared_.journal.after_durable(this, inquiry_is_answerable{b.from, std::move(m)});
-      case kind::piece: return take_piece(b.from, std::move(m));
-    }
-  } catch (const decode_error& e) {
-    telemetry::log(telemetry::level::error, "cannot read a message about a recovery",
-                   {{"shard", std::to_string(b.from)}, {"why", e.what()}});
-  }
-
-  bool has_answered(shard_id partner) const {
-    if (!pending_) return shared_.partners.has_heard(partner);
-    return positions_.empty() ? replies_.contains(partner) : !positions_.contains(partner);
-  }
-
-  // Returns whether any partner has yet to answer.
-  bool ask_partners() const {
-    std::uint64_t silent = 0;
-    for (shard_id to = 0; to < place_.shards; ++to) {
-      if (to == place_.shard || has_answered(to)) continue;
-      silent |= std::uint64_t{1} << to;
-      positions_.empty() ? send(to, {kind::greeting}) : inquire(to);
-    }
-    shared_.partners.awaited = silent;
-    return silent != 0;
+  void greet_all(std::string_view purpose) {
+    for (shard_id to = 0; to < place_.shards; ++to)
+      if (to != place_.shard) greetings_.send(to, {}, purpose);
   }
 
   // As the recovering shard
@@ -95,19 +74,19 @@ class shard_recovery : public base_actor {
   void continue_recovery() {
     const auto now = shared_.store.read();
     pending_ = storage::pending_recovery::read(*now);
-    if (pending_ && !pending_->forks.empty()) {
-      const auto open = storage::read_open_records(*now, shared_.types);
-      for (shard_id partner = 0; partner < place_.shards; ++partner) {
-        if (partner == place_.shard) continue;
-        auto& position = positions_[partner] = pending_->forks.at(partner);
-        for (const auto& r : open)  // a root follows the intents of its chain
-          if (r->intent && r->intent->chain && r->intent->chain->shard == partner) position = std::min(position, r->sequence);
-      }
+    if (!pending_) return;
+    if (pending_->forks.empty()) return greet_all(partner_shards::recovery_purpose);
+    const auto open = storage::read_open_records(*now, shared_.types);
+    for (shard_id partner = 0; partner < place_.shards; ++partner) {
+      if (partner == place_.shard) continue;
+      auto& position = positions_[partner] = pending_->forks.at(partner);
+      for (const auto& r : open)  // a root follows the intents of its chain
+        if (r->intent && r->intent->chain && r->intent->chain->shard == partner) position = std::min(position, r->sequence);
+      inquiries_.send(partner, inquiry_for(partner), partner_shards::recovery_purpose);
     }
-    if (pending_) ask_partners();
   }
 
-  void take_reply(shard_id from, recovery_message reply) {
+  void take_reply(shard_id from, greeting_reply reply) {
     if (!pending_ || !pending_->forks.empty()) return;
     replies_.insert_or_assign(from, std::move(reply));
     if (replies_.size() + 1 == place_.shards) resume_journal();
@@ -121,7 +100,7 @@ class shard_recovery : public base_actor {
     std::uint64_t end = shared_.journal.next_sequence(), highest = shared_.partners.highest_number();
     for (const auto& [partner, reply] : replies_) {
       if (!own.contains(reply.known.last())) forks[partner] = std::min(forks[partner], own.common_end(reply.known).value_or(end));
-      end = std::max({end, reply.next, reply.known.last().end});
+      end = std::max({end, reply.next_sequence, reply.known.last().end});
       highest = std::max(highest, reply.known.highest_number);
     }
     const auto resumes_at = end + sequences_skipped;
@@ -172,22 +151,22 @@ class shard_recovery : public base_actor {
     return sender->messages.at(ref.id.index - 1);
   }
 
-  void inquire(shard_id to) const { send(to, {.is = kind::inquiry, .fork = pending_->forks.at(to), .position = positions_.at(to)}); }
+  recovery_inquiry inquiry_for(shard_id to) const { return {pending_->forks.at(to), positions_.at(to)}; }
 
   bool awaits(shard_id from, std::uint64_t position) const { return positions_.contains(from) && positions_.at(from) == position; }
 
-  void take_piece(shard_id from, recovery_message piece) {
-    if (!awaits(from, piece.position)) return;
+  // Some parts of a piece can be refused for now. So the same piece is polled, until advance() finds it recorded.
+  void take_piece(shard_id from, recovery_piece piece) {
+    inquiries_.poll(from, inquiry_for(from), partner_shards::recovery_purpose);
     for (const auto& [chain, root] : piece.verdicts)
       if (!shared_.transactions.carry_out(chain, storage::record_ref{from, root})) return;
     const auto one_part_done = [left = std::make_shared<std::atomic<std::size_t>>(piece.messages.size() + 1),
                                 self = caf::actor_cast<caf::actor>(this),
-                                done = piece_is_recorded{from, piece.position, piece.next}](auto&&...) {
+                                done = piece_is_recorded{from, positions_.at(from), piece.next}](auto&&...) {
       if (--*left == 0) send_to(self, done);
     };
     for (auto& [context, messages] : piece.messages)
-      send_to(shared_.directory.arrivals.get(),
-              incoming_batch{{from, place_.shard, context, {}, std::move(messages)}, one_part_done, true});
+      send_to(shared_.directory.arrivals.get(), incoming_batch{from, {context, std::move(messages)}, one_part_done, true});
     append_request items{.on_durable = {one_part_done}};
     for (auto& item : piece.open_items) items.derived.meta.push_back(std::move(item));
     shared_.journal.append(std::move(items));
@@ -197,10 +176,10 @@ class shard_recovery : public base_actor {
     if (!awaits(m.from, m.position)) return;
     if (m.next != 0) {
       positions_[m.from] = m.next;
-      return inquire(m.from);
+      return inquiries_.send(m.from, inquiry_for(m.from), partner_shards::recovery_purpose);
     }
     positions_.erase(m.from);
-    shared_.partners.awaited &= ~(std::uint64_t{1} << m.from);
+    inquiries_.cancel(m.from);
     if (!positions_.empty()) return;
     assert_that(pending_ && !pending_->forks.empty(), "a recovery ends only after its journal has resumed");
     pending_.reset();
@@ -218,27 +197,26 @@ class shard_recovery : public base_actor {
   // As its partner
 
   // Without an answer, the recovering shard reports that it waits for this one.
-  void send_piece(const inquiry_is_answerable& m) const try {
-    recovery_message piece{.is = kind::piece, .position = m.inquiry.position};
+  void send_piece(const incoming<recovery_inquiry>& inquiry) const try {
+    recovery_piece piece;
     const auto now = shared_.store.read();
-    storage::journal_follower log(shared_.types, piece.position);
+    storage::journal_follower log(shared_.types, inquiry.what.position);
     auto left = records_per_recovery_piece;
     const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
       if (left == 0) return false;
       const auto r = storage::decode_body(raw.sequence, raw.partition, raw.body, shared_.types);
       left -= std::min(left, 1 + r.consumed.size());
-      add_to_piece(piece, *now, r, {m.partner, m.inquiry.fork});
+      add_to_piece(piece, *now, r, {inquiry.from, inquiry.what.fork});
       return true;
     });
     piece.next = has_ended ? 0 : log.position();
-    send(m.partner, piece);
+    inquiry.respond(std::move(piece));
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "cannot read the journal for a recovering shard", {{"error", e.what()}});
   }
 
   // A record follows those that it depends on. A relay's record, which has no messages, follows the arrival of those that it consumes.
-  void add_to_piece(recovery_message& piece, const storage::snapshot& now, const storage::journal_record& r,
-                    storage::record_ref fork) const {
+  void add_to_piece(recovery_piece& piece, const storage::snapshot& now, const storage::journal_record& r, storage::record_ref fork) const {
     const auto is_kept = [&](const storage::record_ref& other) { return other.shard == fork.shard && other < fork; };
     const auto is_lost = [&](const storage::record_ref& other) { return other.shard == fork.shard && other >= fork; };
     if (r.verdict && std::ranges::any_of(r.partners, is_kept)) piece.verdicts.emplace_back(*r.verdict, r.sequence);
@@ -253,10 +231,11 @@ class shard_recovery : public base_actor {
 
   const shard_recovery_dependencies shared_;
   const shard_position place_ = shared_.settings.place;
-  milliseconds pause_ = first_greeting_pause;
+  shard_requests<shard_greeting> greetings_{&shared_.network, address()};
+  shard_requests<recovery_inquiry> inquiries_{&shared_.network, address()};
   std::optional<storage::pending_recovery> pending_;
-  std::map<shard_id, recovery_message> replies_;  // in the first step
-  std::map<shard_id, std::uint64_t> positions_;   // in the second step: in the journals that have more
+  std::map<shard_id, greeting_reply> replies_;   // in the first step
+  std::map<shard_id, std::uint64_t> positions_;  // in the second step: in the journals that have more
 };
 
 }  // namespace

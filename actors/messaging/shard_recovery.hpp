@@ -34,6 +34,7 @@ struct shard_recovery_dependencies : shard_dependencies {
   transaction_manager& transactions;
   actors::directory& directory;
   partner_shards& partners;
+  request_endpoint& network;
   std::function<void()> on_recovered;  ///< called on any thread
 };
 

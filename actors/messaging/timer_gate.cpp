@@ -9,27 +9,35 @@
 namespace crema::actors {
 
 void timer_gate::request(const timer_clearance& wanted) {
-  auto& r = rounds_[wanted.context];
-  if (r.wanted) return;
-  r = {++last_round_, wanted, {}};
-  for (const auto sender : shared_.locations.senders_to(shared_.system.contexts[wanted.context])) r.awaited[sender];
-  ask(wanted.context, r);
+  if (const auto earlier = rounds_.find(wanted.context); earlier != rounds_.end() && earlier->second.wanted) return;
+  rounds_.erase(wanted.context);
+  auto& r = rounds_.emplace(wanted.context, round{{&shared_.network, owner_}, wanted}).first->second;
+  for (const auto sender : shared_.locations.senders_to(shared_.system.contexts[wanted.context])) {
+    r.awaited[sender];
+    r.inquiries.send(sender, {shared_.types.contexts[wanted.context]});
+  }
   proceed();
 }
 
-// A later answer can be lower, if an operator has dropped the message.
-void timer_gate::take_answer(shard_id from, const outbox_inquiry& answer) {
-  silence_.erase(from);
-  for (auto& [context, r] : rounds_)
-    if (const auto sender = r.awaited.find(from); sender != r.awaited.end() && answer.session == session_ && answer.round == r.number)
-      sender->second = std::min(answer.last, sender->second.value_or(answer.last));
+// A sender is polled until its message has arrived. That shows that the sender is still there, and a later answer is lower if an operator
+// has dropped the message.
+void timer_gate::take_answer(const response_to<outbox_inquiry>& answer) {
+  silence_.erase(answer.from);
+  for (auto& [context, r] : rounds_) {
+    if (!r.inquiries.accept(answer)) continue;
+    auto& last = r.awaited.at(answer.from);
+    last = std::min(answer.what.last, last.value_or(answer.what.last));
+    if (const auto id = shared_.types.contexts[context]; arrived_(answer.from, id) < *last) r.inquiries.poll(answer.from, {id});
+  }
   proceed();
 }
 
 void timer_gate::proceed() {
   for (auto& [context, r] : rounds_) {
-    std::erase_if(r.awaited, [this, id = shared_.types.contexts[context]](const auto& sender) {
-      return sender.second && *sender.second <= arrived_(sender.first, id);
+    std::erase_if(r.awaited, [this, &inquiries = r.inquiries, id = shared_.types.contexts[context]](const auto& sender) {
+      const bool has_arrived = sender.second && *sender.second <= arrived_(sender.first, id);
+      if (has_arrived) inquiries.cancel(sender.first);
+      return has_arrived;
     });
     if (r.wanted && std::ranges::all_of(r.awaited, [this](const auto& sender) { return is_unreachable(sender.first); }))
       send_to(shared_.directory.timers.get(), *std::exchange(r.wanted, std::nullopt));
@@ -37,43 +45,34 @@ void timer_gate::proceed() {
   std::erase_if(rounds_, [](const auto& of_context) { return of_context.second.awaited.empty(); });
 }
 
-void timer_gate::ask_again() {
+void timer_gate::count_silence() {
   std::set<shard_id> senders;
-  for (const auto& [context, r] : rounds_) {
+  for (const auto& [context, r] : rounds_)
     for (const auto& sender : r.awaited) senders.insert(sender.first);
-    ask(context, r);
-  }
   for (const auto sender : senders)
-    if ((silence_[sender] += ask_every) == patience)
+    if ((silence_[sender] += look_every) == patience)
       telemetry::log(telemetry::level::warn, "timers fire without waiting for the messages of a shard that does not answer",
                      {{"shard", describe_shard(shared_.system, {sender, shared_.settings.place.shards})}});
   proceed();
 }
 
-void timer_gate::answer(shard_id to, outbox_inquiry question) const {
-  question.is_answer = true;
+outbox_end timer_gate::answer(shard_id asker, const outbox_inquiry& question) const {
   const auto& contexts = shared_.system.contexts;
   // A context of a newer version has no messages here.
   if (const auto receiver = std::ranges::find(contexts, question.receiver, &context_declaration::id); receiver != contexts.end()) {
-    const auto prefix = storage::lane_prefix(storage::lane_to_shard(receiver->index, to), shared_.types);
+    const auto prefix = storage::lane_prefix(storage::lane_to_shard(receiver->index, asker), shared_.types);
     const auto now = shared_.store.read();
     if (const auto at = now->open(storage::table::outbox); at->seek_before(storage::after_prefix(prefix)) && at->key().starts_with(prefix))
-      question.last = storage::parse_outbox_key(at->key(), shared_.types).id;
+      return {storage::parse_outbox_key(at->key(), shared_.types).id};
   }
-  shared_.send_to_shard({shared_.settings.place.shard, to, outbox_inquiry::context, {}, question.encode()});
-}
-
-void timer_gate::ask(std::uint16_t context, const round& r) const {
-  const auto question = outbox_inquiry{false, session_, r.number, shared_.types.contexts[context]}.encode();
-  for (const auto& sender : r.awaited)
-    shared_.send_to_shard({shared_.settings.place.shard, sender.first, outbox_inquiry::context, {}, question});
+  return {};
 }
 
 // Right after the start, a shard that seems to be down may be starting, too.
 bool timer_gate::is_unreachable(shard_id sender) const {
   const auto silent = silence_.find(sender);
   return (silent != silence_.end() && silent->second >= patience) ||
-         (shared_.is_shard_down(sender) && shared_.time.steady_ms() - began_ms_ >= patience.count());
+         (shared_.network.is_down(sender) && shared_.time.steady_ms() - began_ms_ >= patience.count());
 }
 
 }  // namespace crema::actors

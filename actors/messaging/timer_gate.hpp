@@ -13,7 +13,7 @@
 #include "actors/dispatch/locator.hpp"
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
-#include "actors/network/message_batch.hpp"
+#include "actors/network/shard_requests.hpp"
 
 namespace crema::actors {
 
@@ -28,50 +28,50 @@ struct timer_clearance {
 struct timer_gate_dependencies : shard_dependencies {
   const locator& locations;
   actors::directory& directory;
-  const std::function<void(const message_batch&)>& send_to_shard;
-  const std::function<bool(shard_id)>& is_shard_down;
+  request_endpoint& network;
 };
 
 class timer_gate {
  public:
-  static constexpr milliseconds ask_every{200};
+  static constexpr milliseconds look_every{200};
   /// Timers no longer wait for a shard that has been silent for so long. Longer than an election, and than the start of a cluster.
   static constexpr milliseconds patience{10'000};
 
   /// Gives the last message for a context that has been dispatched here, of those from a shard.
   using arrived_function = std::function<storage::message_id(shard_id from, stored_id context)>;
-  timer_gate(const timer_gate_dependencies& shared, arrived_function arrived) : shared_(shared), arrived_(std::move(arrived)) {}
+  /// The answers of other shards go to `owner`, which passes them to take_answer().
+  timer_gate(const timer_gate_dependencies& shared, caf::actor_addr owner, arrived_function arrived)
+      : shared_(shared), owner_(std::move(owner)), arrived_(std::move(arrived)) {}
 
   void request(const timer_clearance& wanted);
-  void take_answer(shard_id from, const outbox_inquiry& answer);
+  void take_answer(const response_to<outbox_inquiry>& answer);
   /// Call it when messages have arrived.
   void proceed();
-  /// While this is true, call ask_again() at the interval `ask_every`.
-  bool is_asking() const noexcept { return !rounds_.empty(); }
-  void ask_again();
+  /// While this is true, call count_silence() at the interval `look_every`.
+  bool is_waiting() const noexcept { return !rounds_.empty(); }
+  void count_silence();
+  /// Ends its inquiries.
+  void cancel() { rounds_.clear(); }
 
   /// Answers another shard. Call it after a barrier that follows the question: it also confirms that this node leads.
-  void answer(shard_id to, outbox_inquiry question) const;
+  outbox_end answer(shard_id asker, const outbox_inquiry& question) const;
 
  private:
   // It outlasts its clearance while a sender is silent, so that the sender's return is noticed.
   struct round {
-    std::uint64_t number = 0;
-    std::optional<timer_clearance> wanted;                           // nullopt: it was given
-    std::map<shard_id, std::optional<storage::message_id>> awaited;  // by sender; nullopt: it has not answered
+    shard_requests<outbox_inquiry> inquiries;
+    std::optional<timer_clearance> wanted;                             // nullopt: it was given
+    std::map<shard_id, std::optional<storage::message_id>> awaited{};  // by sender; nullopt: it has not answered
   };
 
-  void ask(std::uint16_t context, const round& r) const;
   bool is_unreachable(shard_id sender) const;
 
   const timer_gate_dependencies shared_;
+  const caf::actor_addr owner_;
   const arrived_function arrived_;
   const std::int64_t began_ms_ = shared_.time.steady_ms();
-  // An answer to a predecessor's question proves nothing about the present.
-  const std::uint64_t session_ = random_source(shared_.settings.seed).next() + static_cast<std::uint64_t>(shared_.time.steady_us());
-  std::uint64_t last_round_ = 0;
   std::map<std::uint16_t, round> rounds_;     // by context
-  std::map<shard_id, milliseconds> silence_;  // counted in questions, so that a pause of this process does not count
+  std::map<shard_id, milliseconds> silence_;  // counted in looks, so that a pause of this process does not count
 };
 
 }  // namespace crema::actors

@@ -1,29 +1,48 @@
-// Messages on their way from one shard to another.
+// Durable messages on their way from one shard to another. Format: docs/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
+#include "actors/network/requests/message_kind.hpp"
+#include "core/encoding/wire.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
 
-/// Durable messages for the aggregates of one context, in recording order.
-struct message_batch {
-  shard_id from = 0, to = 0;
-  stored_id context{};
-  storage::message_id last;  ///< the id of the last message
-  std::string messages;      ///< encode_message() of each
-  std::string stamp{};       ///< see partner_shards
+/// Confirms that the receiving shard has recorded the batch and all earlier ones.
+struct batch_receipt {
+  std::uint64_t next_sequence = 0;  ///< in the receiving shard; the sender consumes the messages after it, so no cut loses them
+
+  std::string encode() const {
+    wire::writer out;
+    out.varint(next_sequence);
+    return out.str();
+  }
+  /// Throws decode_error.
+  static batch_receipt decode(std::string_view bytes) { return {wire::reader(bytes).varint()}; }
 };
 
-/// Confirms that the receiving shard has recorded the batch and all earlier ones. Resending a batch has no further effect.
-struct batch_receipt {
-  shard_id from = 0, to = 0;  ///< copied from the batch
+/// Durable messages for the aggregates of one context, in recording order. Repeating a batch has no further effect.
+struct message_batch {
+  static constexpr auto kind = message_kind::deliver_messages;
+  using response = batch_receipt;
+
   stored_id context{};
-  storage::message_id last;
-  std::uint64_t next_sequence = 0;  ///< in the receiving shard; the sender consumes the messages after it, so no cut loses them
-  std::string stamp{};              ///< see partner_shards
+  std::string messages{};  ///< encode_message() of each
+
+  std::string encode() const {
+    wire::writer out;
+    out.varint(to_number(context));
+    out.bytes(messages);
+    return out.str();
+  }
+  /// Throws decode_error.
+  static message_batch decode(std::string_view bytes) {
+    wire::reader in(bytes);
+    return {static_cast<stored_id>(in.varint()), std::string(in.bytes())};
+  }
 };
 
 }  // namespace crema::actors

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/network/silent_shards.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
@@ -12,6 +13,12 @@
 
 namespace crema::actors {
 
+namespace {
+
+bool is_of_recovery(message_kind kind) { return kind == message_kind::greet || kind == message_kind::read_lost_records; }
+
+}  // namespace
+
 partner_shards::partner_shards(const shard_dependencies& shared, const std::vector<context_status>& contexts, ports p)
     : shared_(shared),
       contexts_(contexts),
@@ -19,7 +26,9 @@ partner_shards::partner_shards(const shard_dependencies& shared, const std::vect
       first_sequence_(shared.journal.durable()),
       run_(storage::checksum(shared.settings.random_token(), 0) | 1U),
       confirmed_at_ms_(shared.time.steady_ms() + (ports_.awaits_confirmation ? milliseconds(confirmation_wait_max).count() : 0)),
-      heard_(std::uint64_t{1} << shared.settings.place.shard) {
+      heard_(std::uint64_t{1} << shared.settings.place.shard),
+      network_(ports_.requests, shared.settings.place.shard,
+               {std::bind_front(&partner_shards::stamp_for, this), std::bind_front(&partner_shards::admit, this)}) {
   const auto now = shared.store.read();
   if (const auto why = now->get(storage::table::meta, storage::gone_back_key))
     throw storage::storage_error(storage::storage_errc::outdated, std::string(*why));
@@ -41,19 +50,14 @@ void partner_shards::catch_up() {
   own_.runs.back().end = durable;
 }
 
-void partner_shards::send(message_batch b) {
-  if (!serves() && b.context != recovery_context) return;
-  b.stamp = stamp_for(b.to);
-  ports_.send(b);
-}
-
 std::uint64_t partner_shards::highest_number() const {
   std::uint64_t highest = 0;
   for (const auto context : numbering_) highest = std::max(highest, contexts_[context].last_id.load());
   return highest;
 }
 
-std::string partner_shards::stamp_for(shard_id to) {
+std::optional<std::string> partner_shards::stamp_for(shard_id to, message_kind kind) {
+  if (!serves() && !is_of_recovery(kind)) return std::nullopt;
   storage::lineage shown{{}, highest_number()};
   unique_lock lock(mutex_);
   catch_up();
@@ -93,14 +97,12 @@ partner_shards::verdict partner_shards::read_stamp(shard_id from, std::string_vi
   return verdict::dropped;
 }
 
-bool partner_shards::admit(shard_id from, std::string_view stamp) {
+// The messages of a recovery also pass from a partner that is refused, and while this shard is recovering.
+bool partner_shards::admit(shard_id from, message_kind kind, std::string_view stamp) {
   const auto found = read_stamp(from, stamp);
+  if (is_of_recovery(kind)) return found != verdict::dropped && phase_ != phase::gone_back;
   if (found == verdict::refused) ports_.on_refused(from);
   return found == verdict::accepted && serves();
-}
-
-bool partner_shards::examine(shard_id from, std::string_view stamp) {
-  return read_stamp(from, stamp) != verdict::dropped && phase_ != phase::gone_back;
 }
 
 // Returns false if the partner lacks what is known of it, or has left out runs that are not known.
@@ -159,7 +161,7 @@ bool partner_shards::is_confirmed() const noexcept {
   if (!serves()) return false;
   if (is_confirmed_) return true;
   for (shard_id shard = 0; shard < shared_.settings.place.shards && shared_.time.steady_ms() < confirmed_at_ms_; ++shard)
-    if (!has_heard(shard) && !ports_.is_down(shard)) return false;
+    if (!has_heard(shard) && !network_.is_down(shard)) return false;
   return is_confirmed_ = true;
 }
 
@@ -172,9 +174,8 @@ void partner_shards::end_recovery(std::uint64_t resumed_at) {
 
 std::vector<std::string> partner_shards::awaited_names() const {
   std::vector<std::string> names;
-  const auto shards = shared_.settings.place.shards;
-  for (shard_id shard = 0; shard < shards; ++shard)
-    if ((awaited >> shard & 1U) != 0) names.push_back(describe_shard(shared_.system, {shard, shards}));
+  for (const auto& [shard, waited] : silent_shards(network_, recovery_purpose, {}))
+    names.push_back(describe_shard(shared_.system, {shard, shared_.settings.place.shards}));
   return names;
 }
 

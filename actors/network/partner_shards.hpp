@@ -3,18 +3,22 @@
 // Every message between shards has a stamp: the sender's lineage, and the last point of the receiver that the sender knows. A shard stores
 // what it knows of its partners with each commit. It takes nothing from a partner that lacks that point, and stops for good if it lacks a
 // point of its own.
+//
+// It owns the shard's endpoint in the request layer, so no message of the shard's actors can pass without a stamp.
 #pragma once
 
 #include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "actors/dispatch/context_status.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "actors/network/message_batch.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 #include "core/base/process/mutex.hpp"
 #include "storage/layout/lineage.hpp"
 
@@ -22,14 +26,13 @@ namespace crema::actors {
 
 class partner_shards {
  public:
-  /// Marks the batches of shard_recovery, which pass in every phase. No context has this id.
-  static constexpr stored_id recovery_context{stored_id_count + 7};
+  /// The purpose of the requests that a recovery waits for.
+  static constexpr std::string_view recovery_purpose = "recovery";
   /// How long is_confirmed() waits for a partner that is silent.
   static constexpr std::chrono::seconds confirmation_wait_max{2};
 
   struct ports {
-    std::function<void(const message_batch&)> send;
-    std::function<bool(shard_id)> is_down;
+    request_layer& requests;
     std::function<void(const std::string& why)> on_gone_back;
     std::function<void(shard_id)> on_refused;  ///< that partner must be told what this shard knows of it
     bool awaits_confirmation = false;
@@ -38,13 +41,9 @@ class partner_shards {
   /// Before any actor runs. Throws storage_error (outdated) if the shard has gone back in time.
   partner_shards(const shard_dependencies& shared, const std::vector<context_status>& contexts, ports p);
 
-  /// Dropped unless this shard serves.
-  void send(message_batch b);
-  std::string stamp_for(shard_id to);
-  /// Whether a message with this stamp may be handled.
-  bool admit(shard_id from, std::string_view stamp);
-  /// For the batches of shard_recovery: as admit(), but also from a partner that is refused, and while this shard is recovering.
-  bool examine(shard_id from, std::string_view stamp);
+  /// For all messages between this shard's actors and those of other shards. Unless this shard serves, only those of a recovery pass.
+  request_endpoint& network() noexcept { return network_; }
+  const request_endpoint& network() const noexcept { return network_; }
   storage::lineage known_of(shard_id partner);
   storage::lineage own();
   /// The contexts that number their aggregates. The others have the numbers that messages name, which may be hashes.
@@ -62,9 +61,7 @@ class partner_shards {
   /// `resumed_at`: where its journal goes on.
   void end_recovery(std::uint64_t resumed_at);
 
-  /// The partners that a recovery waits for, as a bit each.
-  std::atomic<std::uint64_t> awaited{0};
-  /// Their names.
+  /// The names of the partners that a recovery waits for.
   std::vector<std::string> awaited_names() const;
 
  private:
@@ -76,6 +73,8 @@ class partner_shards {
   };
   enum class verdict : std::uint8_t { accepted, refused, dropped };
 
+  std::optional<std::string> stamp_for(shard_id to, message_kind kind);
+  bool admit(shard_id from, message_kind kind, std::string_view stamp);
   verdict read_stamp(shard_id from, std::string_view stamp);
   void catch_up() REQUIRES(mutex_);
   static bool learn(partner& p, const storage::lineage& presented);
@@ -95,6 +94,8 @@ class partner_shards {
   storage::lineage own_ GUARDED_BY(mutex_);
   std::vector<partner> partners_ GUARDED_BY(mutex_);  // by shard
   bool is_run_stored_ GUARDED_BY(mutex_) = false;
+
+  request_endpoint network_;  // the last member, because its guard uses the others
 };
 
 }  // namespace crema::actors

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <list>
+#include <map>
 #include <utility>
 
+#include "actors/network/shard_requests.hpp"
 #include "actors/reference/reference_message.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
@@ -12,7 +14,7 @@ namespace crema::actors {
 
 namespace {
 
-// Polls each shard until it has answered the latest round and lacks no part. Then the copier is silent. A version is sent only once it is
+// Asks each shard until it has answered the latest round and lacks no part. Then the copier is silent. A version is sent only once it is
 // durable here.
 class reference_copier : public base_actor {
  public:
@@ -21,8 +23,10 @@ class reference_copier : public base_actor {
   caf::behavior make_behavior() override {
     shared_.slot.set(caf::actor_cast<caf::actor>(this));  // before the barrier, so that no request is left without a wake-up
     shared_.journal.after_durable(this, may_load{});      // a predecessor may have appended parts
-    return handle([this](const message_batch& b) { receive(b); }, [this](reference_data::wake_copier) { accept_requests(); },
-                  [this](const durable_answer& a) { shared_.send_to_shard(a.batch); },
+    return handle([this](incoming<reference_message>& question) { answer(std::move(question)); },
+                  [this](response_to<reference_message>& answer) { take_answer(answer); },
+                  [this](reference_data::wake_copier) { accept_requests(); },
+                  [](durable_answer& a) { a.question.respond(std::move(a.content)); },
                   [this](part_is_durable) {
                     --parts_unwritten_;
                     proceed();
@@ -35,6 +39,7 @@ class reference_copier : public base_actor {
   }
 
   void on_exit() override {
+    questions_.cancel_all();
     for (auto& w : std::exchange(waiting_, {})) shared_.references.add_request(std::move(w.request));
   }
 
@@ -45,23 +50,22 @@ class reference_copier : public base_actor {
   using versions = std::vector<part::version_type>;
   using goal = sync_goal;
 
-  static constexpr milliseconds tick_interval{50};             // also between questions while a request waits
-  static constexpr milliseconds resend_interval{250};          // while none waits
+  static constexpr milliseconds tick_interval{50};             // between two looks at the time limits
   static constexpr milliseconds majority_suffices_after{200};  // to catch up
 
   struct may_load {};
   struct part_is_durable {};
   struct tick {};
   struct durable_answer {
-    message_batch batch;
+    incoming<reference_message> question;
+    reference_message content;
   };
   struct peer {
     shard_id shard = 0;
     versions has;                           // as it last reported
     std::uint64_t asked = 0, answered = 0;  // rounds
-    std::int64_t asked_ms = 0;
-    bool was_heard = false;  // since the last question. Otherwise it gets no rows: it may be down for long
-    bool got_rows = false;   // with the last question
+    versions offered{};                     // this shard's versions, when a question last had rows
+    bool was_heard = false;                 // until then it gets no rows, because `has` is unknown
     bool is_unreadable = false;
   };
   struct waiter {
@@ -78,6 +82,7 @@ class reference_copier : public base_actor {
     loaded_ms_ = shared_.time.steady_ms();
     if (!shared_.references.has_caught_up()) ++round_;
     accept_requests();
+    for (auto& [from, question] : std::exchange(early_questions_, {})) answer(std::move(question));
   }
 
   void accept_requests() {
@@ -111,47 +116,58 @@ class reference_copier : public base_actor {
     parts_[owner] = std::move(p);
   }
 
-  void receive(const message_batch& b) {
-    const auto from = std::ranges::find(peers_, b.from, &peer::shard);
-    auto m = from == peers_.end() ? std::nullopt : decode(*from, b.messages);
-    if (!m) return;
-    update_own_part(m->versions[own_]);
-    for (auto& [owner, rows] : m->rows)
-      if (m->versions[owner] > parts_[owner].version) write(owner, {m->versions[owner], std::move(rows)});
-    from->has = m->versions;
-    from->was_heard = true;
-    if (!m->is_answer) {
-      answer(*from, *m);
-    } else if (m->session == session_ && m->round > from->answered) {
-      from->answered = m->round;
+  // The barrier also confirms the leadership, so a former leader does not answer for its shard.
+  void answer(incoming<reference_message> question) {
+    if (parts_.empty()) return void(early_questions_.insert_or_assign(question.from, question));
+    const auto from = std::ranges::find(peers_, question.from, &peer::shard);
+    if (from == peers_.end()) return;
+    // A shard that has only just started may have missed the open question. Decisions may wait for its answer, so a new one replaces it.
+    if (!from->was_heard) {
+      questions_.cancel(from->shard);
+      from->asked = 0;
     }
+    if (learn(*from, std::move(question.what))) shared_.journal.after_durable(this, durable_answer{question, message_for(*from)});
     proceed();
   }
 
+  void take_answer(response_to<reference_message>& answer) {
+    if (!questions_.accept(answer)) return;
+    auto& from = *std::ranges::find(peers_, answer.from, &peer::shard);
+    if (learn(from, std::move(answer.what))) from.answered = from.asked;
+    proceed();
+  }
+
+  // Returns false if the message cannot be read.
+  bool learn(peer& from, reference_message m) {
+    if (!is_readable(from, m)) return false;
+    update_own_part(m.versions[own_]);
+    for (auto& [owner, rows] : m.rows)
+      if (m.versions[owner] > parts_[owner].version) write(owner, {m.versions[owner], std::move(rows)});
+    from.has = std::move(m.versions);
+    from.was_heard = true;
+    return true;
+  }
+
   // Rows of a newer version are not stored: every decision would fail on them.
-  std::optional<reference_message> decode(peer& from, std::string_view bytes) const try {
-    auto m = reference_message::decode(bytes, shards_);
+  bool is_readable(peer& from, const reference_message& m) const try {
+    if (m.versions.size() != shards_) throw decode_error("it is for another number of shards");
     storage::reference_tables decoded;
     for (const auto& [owner, rows] : m.rows) storage::add_reference_rows(decoded, rows, shared_.system);
-    return m;
+    return true;
   } catch (const decode_error& e) {
     if (!std::exchange(from.is_unreadable, true))
       telemetry::log(telemetry::level::error, "reference data from another shard cannot be read; run the same version on all nodes",
                      {{"shard", std::to_string(from.shard)}, {"why", e.what()}});
-    return std::nullopt;
+    return false;
   }
 
-  // The barrier also confirms the leadership, so a former leader does not answer for its shard.
-  void answer(const peer& to, const reference_message& question) {
-    shared_.journal.after_durable(this, durable_answer{batch_for(to, {true, question.session, question.round})});
-  }
-
-  message_batch batch_for(const peer& to, reference_message m) const {
+  reference_message message_for(const peer& to) const {
+    reference_message m;
     for (shard_id owner = 0; owner < shards_; ++owner) {
       m.versions.push_back(parts_[owner].version);
       if (to.was_heard && to.has[owner] < parts_[owner].version) m.rows.emplace(owner, parts_[owner].rows);
     }
-    return {own_, to.shard, reference_message::context, {}, m.encode()};
+    return m;
   }
 
   bool lacks_part(const peer& p) const { return !std::ranges::equal(p.has, parts_, std::greater_equal(), {}, &part::version); }
@@ -161,7 +177,7 @@ class reference_copier : public base_actor {
     if (!shared_.references.has_caught_up() && has_heard_enough()) shared_.references.set_caught_up();
     std::erase_if(waiting_, [this](const waiter& w) { return try_complete(w); });
     if (parts_unwritten_ == 0) ask_peers();
-    if (std::ranges::any_of(peers_, [this](const peer& p) { return is_behind(p); }) && !std::exchange(has_timer_, true))
+    if ((!waiting_.empty() || !shared_.references.has_caught_up()) && !std::exchange(has_timer_, true))
       send_after(this, tick_interval, tick{});
   }
 
@@ -187,25 +203,28 @@ class reference_copier : public base_actor {
     return true;
   }
 
+  // An open question is not replaced, or frequent changes would keep any answer from counting. A shard that stays behind although it has
+  // answered everything is polled.
   void ask_peers() {
-    const auto now_ms = shared_.time.steady_ms();
-    const auto pause = waiting_.empty() && shared_.references.has_caught_up() ? resend_interval : tick_interval;
     for (auto& p : peers_) {
-      const bool gets_rows = p.was_heard && lacks_part(p);
-      const bool has_updates = p.asked < round_ || (gets_rows && !p.got_rows);
-      if (!is_behind(p) || (!has_updates && now_ms - p.asked_ms < pause.count())) continue;
-      shared_.send_to_shard(batch_for(p, {false, session_, round_}));
+      if (!is_behind(p)) {
+        questions_.cancel(p.shard);
+        continue;
+      }
+      const bool has_new_rows = p.was_heard && lacks_part(p) && !std::ranges::equal(p.offered, parts_, {}, {}, &part::version);
+      const bool has_news = p.asked < round_ || has_new_rows;
+      if (questions_.is_open(p.shard) && !(has_news && questions_.is_poll(p.shard))) continue;
+      auto question = message_for(p);
       p.asked = round_;
-      p.asked_ms = now_ms;
-      p.was_heard = false;
-      p.got_rows = gets_rows;
+      if (has_new_rows) p.offered = question.versions;
+      has_news ? questions_.send(p.shard, std::move(question)) : questions_.poll(p.shard, std::move(question));
     }
   }
 
   const reference_copier_dependencies shared_;
   const shard_id own_ = shared_.settings.place.shard, shards_ = shared_.settings.place.shards;
-  // An answer to a predecessor's question proves nothing about the present.
-  const std::uint64_t session_ = random_source(shared_.settings.seed).next() + static_cast<std::uint64_t>(shared_.time.steady_us());
+  shard_requests<reference_message> questions_{&shared_.network, address()};
+  std::map<shard_id, incoming<reference_message>> early_questions_;  // they have come before load()
   std::vector<part> parts_;  // by owner, as they were appended. Empty until load(), like the next member
   std::vector<peer> peers_;
   std::list<waiter> waiting_;

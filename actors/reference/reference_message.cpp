@@ -6,9 +6,6 @@ namespace crema::actors {
 
 std::string reference_message::encode() const {
   wire::writer out;
-  out.byte(is_answer);
-  out.fixed64(session);
-  out.varint(round);
   for (shard_id owner = 0; owner < versions.size(); ++owner) {
     out.varint(versions[owner].number);
     out.fixed64(versions[owner].hash);
@@ -18,10 +15,10 @@ std::string reference_message::encode() const {
   return out.str();
 }
 
-reference_message reference_message::decode(std::string_view bytes, shard_id shards) {
+reference_message reference_message::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  reference_message m{in.byte() != 0, in.fixed64(), in.varint()};
-  for (shard_id owner = 0; owner < shards; ++owner) {
+  reference_message m;
+  for (shard_id owner = 0; !in.done(); ++owner) {
     m.versions.push_back({in.varint(), in.fixed64()});
     if (in.byte() != 0) m.rows.emplace(owner, in.bytes());
   }

@@ -59,16 +59,9 @@ duty local_view(const services& shared, const view_declaration& view) {
 }
 
 shard_duty global_view(const services& shared, const view_declaration& view) {
-  auto causes = outages_of(shared.system, view.context);
   auto d = noted(shared, duty_names::view(view.resource.collection), follower_age_max);
-  const auto status = shared.global_views[view.index].get();
-  if (!status.silent.empty())
-    d.last_error = capitalized(describe_shard(shared.system, {status.silent.front(), shared.settings.place.shards})) + " does not answer.";
   if (!shared.contexts[view.context].running) d.last_error = "The context '" + shared.system.contexts[view.context].name + "' is stopped.";
-  for (const auto shard : status.silent)
-    if (const auto microservice = microservice_of(shared.system, {shard, shared.settings.place.shards}))
-      std::ranges::move(outages_of(shared.system, shared.system.microservices[*microservice].front()), std::back_inserter(causes));
-  return {d, causes, view.resource.collection};
+  return {d, outages_of(shared.system, view.context), view.resource.collection};
 }
 
 // A build takes as long as the data is large, so only its next step has a deadline. One that has failed is overdue at once.
@@ -156,7 +149,23 @@ bool is_used(const services& shared, const schedule_declaration& schedule) {
   return shared.system.receiver_of(*schedule.command)->is_used(shared.settings.system);
 }
 
+// The same for every duty: it names the shards that it waits for, and is overdue once it has waited for a minute.
+void add_waits_for_shards(shard_duty& of, const services& shared) {
+  constexpr milliseconds wait_max = 1min;
+  auto& d = of.duty;
+  for (const auto& [shard, waited] : shared.shards_awaited_by(d.name)) {
+    d.last_error.append(d.last_error.empty() ? "" : " ").append(describe_silence(shared, shard));
+    d.time_left = std::min(d.time_left.value_or(wait_max), wait_max - waited);
+    if (const auto microservice = microservice_of(shared.system, {shard, shared.settings.place.shards}))
+      std::ranges::move(outages_of(shared.system, shared.system.microservices[*microservice].front()), std::back_inserter(of.causes));
+  }
+}
+
 }  // namespace
+
+std::string describe_silence(const services& shared, shard_id silent) {
+  return capitalized(describe_shard(shared.system, {silent, shared.settings.place.shards})) + " does not answer.";
+}
 
 std::vector<duty> scheduled_work_report(const services& shared) {
   std::vector<duty> all;
@@ -188,6 +197,7 @@ std::vector<shard_duty> duties_report(services& shared) {
   add_stored(duty_names::erasures, [&](const auto& now) { return erasures_duty(now, shared.time.wall()); });
   if (shared.settings.scrub_bytes_per_s > 0)
     all.push_back({noted(shared, duty_names::scrub, scrub_pause_max), {{condition_type::data_damaged}}});
+  for (auto& d : all) add_waits_for_shards(d, shared);
   return all;
 }
 

@@ -3,6 +3,7 @@
 
 #include "actors/background/duty_names.hpp"
 #include "actors/reports/reports.hpp"
+#include "actors/supervision/services.hpp"
 #include "core/encoding/json.hpp"
 #include "storage/erasure/erasure.hpp"
 
@@ -35,7 +36,8 @@ telemetry::duty erasures_duty(const storage::snapshot& stored, timestamp now) {
   return most_urgent;
 }
 
-nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e) {
+nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits) {
+  waits.merge(obstacles_of(e));
   std::set<std::pair<stored_id, std::uint64_t>> aggregates;  // each shard has dated them
   for (const auto& a : e.aggregates) aggregates.emplace(a.context, a.id);
   nlohmann::json report{{"id", e.id},
@@ -44,7 +46,7 @@ nlohmann::json erasure_report(const system_declaration& system, const storage::e
                                       ? "previewed"
                                       : name_of(e.is_dry_run ? storage::erasure_phase::searching : e.phase())},
                         {"aggregates", aggregates.size()},
-                        {"waitsFor", obstacles_of(e)}};
+                        {"waitsFor", waits}};
   if (!e.is_dry_run) return report;
   auto& paths = report["wouldErase"] = nlohmann::json::array();
   for (const auto& c : system.contexts)
@@ -54,10 +56,14 @@ nlohmann::json erasure_report(const system_declaration& system, const storage::e
   return report;
 }
 
-nlohmann::json erasures_report(const system_declaration& system, const storage::snapshot& now) {
+nlohmann::json erasures_report(const services& shared, const storage::snapshot& now) {
+  const auto& system = shared.system;
   auto fields = nlohmann::json::array(), erasures = nlohmann::json::array();
   for (const auto& field : storage::personal_fields_of(system)) fields.push_back(field.first);
-  for (const auto& stored : storage::read_erasures(now)) erasures.push_back(erasure_report(system, stored.second));
+  std::set<std::string> waits;
+  for (const auto& [shard, waited] : shared.shards_awaited_by(duty_names::erasures)) waits.insert(describe_silence(shared, shard));
+  for (const auto& [id, e] : storage::read_erasures(now))
+    erasures.push_back(erasure_report(system, e, e.phase() == storage::erasure_phase::complete ? std::set<std::string>() : waits));
   std::sort(erasures.begin(), erasures.end(), [](const auto& a, const auto& b) { return b.at("requestedAt") < a.at("requestedAt"); });
   return {{"fields", fields}, {"erasures", erasures}};
 }

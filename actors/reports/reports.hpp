@@ -7,6 +7,7 @@
 #include <functional>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -105,10 +106,14 @@ std::optional<storage::causal_forest> read_causes(const services& shared, const 
 std::unique_ptr<causal_tree_draft> draft_causal_tree(const services& shared, storage::causal_forest forest, std::uint16_t context,
                                                      std::uint64_t id);
 
-nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e);
+/// "Shard 1 does not answer."
+std::string describe_silence(const services& shared, shard_id silent);
+
+/// `waits`: sentences on what delays it, besides the obstacles that its shards have stored.
+nlohmann::json erasure_report(const system_declaration& system, const storage::erasure& e, std::set<std::string> waits = {});
 /// It has succeeded up to the request of the most urgent erasure that is not complete.
 telemetry::duty erasures_duty(const storage::snapshot& stored, timestamp now);
 /// The newest comes first.
-nlohmann::json erasures_report(const system_declaration& system, const storage::snapshot& now);
+nlohmann::json erasures_report(const services& shared, const storage::snapshot& now);
 
 }  // namespace crema::actors

@@ -320,10 +320,10 @@ json contexts_report(const services& shared) {
   for (const auto& c : shared.system.contexts) {
     if (!is_shown(shared, c)) continue;
     const auto& s = shared.contexts[c.index];
-    const auto* state = find_shard(shared, c, shared.is_shard_down) ? "unavailable"
-                        : !s.running                                ? "stopped"
-                        : s.lanes_closed > 0                        ? "starting"
-                                                                    : "running";
+    const auto* state = find_shard(shared, c, std::bind_front(&services::is_shard_down, &shared)) ? "unavailable"
+                        : !s.running                                                              ? "stopped"
+                        : s.lanes_closed > 0                                                      ? "starting"
+                                                                                                  : "running";
     all.push_back({{"name", c.name},
                    {"state", state},
                    {"active", s.active.load()},

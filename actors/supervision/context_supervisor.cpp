@@ -118,7 +118,7 @@ class context_supervisor : public supervisor {
       case role::global_projector: {
         const auto& view = s.system.views[guard.where.partition - first_global_view_partition];
         return spawn_global_projector(*this,
-                                      {s, s.records, s.faults, s.spans, s.directory, s.send_to_shard, s.global_views[view.index],
+                                      {s, s.records, s.faults, s.spans, s.directory, s.partners->network(), s.global_views[view.index],
                                        s.types_to_follow, s.unreadable, s.duties, s.admission},
                                       view, guard);
       }
@@ -129,7 +129,7 @@ class context_supervisor : public supervisor {
                                      context_, guard);
       case role::sweeper:
         return spawn_sweeper(*this, {s, s.records, s.contexts, s.locations, s.dispatcher, s.transactions, s.directory, s.duties}, guard);
-      case role::relay: return spawn_relay(*this, {s, s.records, s.send_to_shard, s.directory}, guard);
+      case role::relay: return spawn_relay(*this, {s, s.records, s.partners->network(), s.directory}, guard);
     }
     return {};
   }

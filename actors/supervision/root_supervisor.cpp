@@ -90,34 +90,28 @@ class root_supervisor : public supervisor {
   caf::actor spawn_child(std::size_t i) override {
     if (is_context(i)) return spawn_context_supervisor(*this, shared_, shared_.system.contexts[i], !shared_.contexts[i].stopped);
     auto& s = shared_;
+    auto* const network = s.partners ? &s.partners->network() : nullptr;
     const auto& which = children()[i].name;
     if (which == "admission") return spawn_admission(*this, {s, s.spans, s.requests, s.dispatcher});
     if (which == "timers") return spawn_timers(*this, {s, s.records, s.contexts, s.dispatcher, s.directory, s.spans, s.locations});
     if (which == "schedules") return spawn_scheduler(*this, {s, s.random, s.records, s.contexts, s.locations, s.dispatcher, s.duties});
-    if (which == "bookkeeper") return spawn_bookkeeper(*this, {s, s.records, s.books, s.send_to_shard, s.unreadable, s.duties});
+    if (which == "bookkeeper") return spawn_bookkeeper(*this, {s, s.records, s.books, network, s.unreadable, s.duties});
     if (which == "builder") return spawn_builder(*this, {s, s.duties});
     if (which == "arrivals")
-      return spawn_arrivals(*this, {{s, s.locations, s.directory, s.send_to_shard, s.is_shard_down},
-                                    s.records,
-                                    s.contexts,
-                                    s.dispatcher,
-                                    s.unreadable,
-                                    s.admission});
+      return spawn_arrivals(*this,
+                            {{s, s.locations, s.directory, *network}, s.records, s.contexts, s.dispatcher, s.unreadable, s.admission});
     if (which == "askClient")
-      return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.directory, s.send_to_shard, s.open_circuits,
-                                      s.is_shard_down, s.is_shard_restarting});
-    if (which == "askServer")
-      return spawn_ask_server(*this,
-                              {s, s.contexts, s.dispatcher, s.transactions, s.spans, s.directory, s.send_to_shard, s.is_shard_restarting});
-    if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, s.send_to_shard});
+      return spawn_ask_client(*this, {s, s.records, s.contexts, s.transactions, s.directory, *network, s.open_circuits});
+    if (which == "askServer") return spawn_ask_server(*this, {s, s.contexts, s.dispatcher, s.transactions, s.spans, s.directory, *network});
+    if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, *network});
     if (which == "recovery") {
       const auto tell = [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), may_serve_now{}); };
-      return spawn_shard_recovery(*this, {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, tell});
+      return spawn_shard_recovery(*this,
+                                  {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, *network, tell});
     }
-    if (which == "references") return spawn_reference_copier(*this, {s, *s.references, s.send_to_shard, s.directory.reference_copier});
+    if (which == "references") return spawn_reference_copier(*this, {s, *s.references, *network, s.directory.reference_copier});
     if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});
-    const eraser_dependencies for_eraser{s,          s.records, *s.references, s.directory, s.send_to_shard, s.unpurged_copy, s.dispatcher,
-                                         s.locations};
+    const eraser_dependencies for_eraser{s, s.records, *s.references, s.directory, network, s.unpurged_copy, s.dispatcher, s.locations};
     return spawn_housekeeper(*this, {s, s.ages, s.scrub, for_eraser, s.duties});
   }
 

@@ -1,5 +1,7 @@
 #include "actors/supervision/services.hpp"
 
+#include "actors/background/duty_names.hpp"
+#include "actors/network/silent_shards.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "storage/journal/stored_journal.hpp"
@@ -35,7 +37,7 @@ services::services(const system_declaration& declared, const runtime_settings& s
       records(t, s.clock_jump_min, last_record_time(*st.read(), types)),
       locations{declared, s, shard_map},
       contexts(declared.contexts.size()),
-      books(locations, types_to_follow, st),
+      books(locations, types_to_follow, st, [this](shard_id shard) { return shards_awaited_by(duty_names::books).contains(shard); }),
       global_views(declared.views.size()),
       directory(declared.contexts.size(), s.partitions, s.place.shards, declared.views.size()) {
   const auto now = st.read();
@@ -62,6 +64,10 @@ services::services(const system_declaration& declared, const runtime_settings& s
     if (c.service) status.settings = {service_bulkhead, {c.service->rate_per_second}};
     if (const auto known = s.contexts.find(c.name); known != s.contexts.end()) status.settings = known->second;
   }
+}
+
+std::map<shard_id, milliseconds> services::shards_awaited_by(std::string_view duty) const {
+  return partners ? silent_shards(partners->network(), duty) : std::map<shard_id, milliseconds>();
 }
 
 }  // namespace crema::actors

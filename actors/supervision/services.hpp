@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,7 +29,6 @@
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/admission_policy.hpp"
-#include "actors/network/message_batch.hpp"
 #include "actors/network/partner_shards.hpp"
 #include "actors/network/unreadable_input.hpp"
 #include "actors/reference/reference_data.hpp"
@@ -45,17 +45,19 @@ struct services : shard_dependencies {
   services(const system_declaration& declared, const runtime_settings& s, const clock& t, storage::store& st, actors::journal& j,
            telemetry::metrics& m, telemetry::trace_ring& r, fault_registry& f, const storage::shard_map* shard_map);
 
+  /// Whether the shard's microservice is known to be down.
+  bool is_shard_down(shard_id shard) const { return partners && partners->network().is_down(shard); }
+  /// The shards that a duty waits for, and for how long (actors/network/silent_shards.hpp).
+  std::map<shard_id, milliseconds> shards_awaited_by(std::string_view duty) const;
+
   const type_catalog catalog;                                                              ///< what `types` refers to
   const type_catalog types_to_follow = system.catalog(newer_data::skip_fields_and_types);  ///< for the journals of other shards
   telemetry::metrics& metrics;
   telemetry::trace_ring& traces;
   fault_registry& faults;
   alignas(64) random_source random;
-  std::shared_ptr<notification_sink> sink;  ///< set before any actor runs, like the next four
+  std::shared_ptr<notification_sink> sink;  ///< set before any actor runs, like the next three
   std::shared_ptr<service_transport> transport;
-  std::function<void(const message_batch&)> send_to_shard;
-  std::function<bool(shard_id)> is_shard_down = [](shard_id) { return false; };
-  std::function<bool(shard_id)> is_shard_restarting = [](shard_id) { return false; };
   purge_check unpurged_copy;
   std::shared_ptr<reference_data> references;
   std::shared_ptr<node_slots> busy_slots;  ///< as in shard_environment

@@ -10,8 +10,6 @@ namespace crema::cluster {
 
 namespace {
 
-enum class shard_message_kind : std::uint8_t { batch = 1, receipt = 2 };  // FROZEN
-
 // Which of a message's optional parts follow. FROZEN
 enum : std::uint8_t {
   has_id = 1,
@@ -246,26 +244,6 @@ forwarded_response forwarded_response::decode(std::string_view bytes, const type
   wire::reader in(bytes);
   const auto flags = in.byte();
   return {read_answer(in, flags, types)};
-}
-
-void layout(auto& io, is<actors::message_batch> auto& b) {
-  io(b.from, b.to, b.context, b.last.sequence, b.last.index, b.stamp);
-  io.rest(b.messages);
-}
-void layout(auto& io, is<actors::batch_receipt> auto& r) {
-  io(r.from, r.to, r.context, r.last.sequence, r.last.index, r.next_sequence, r.stamp);
-}
-
-std::string encode(const actors::message_batch& b) { return encode(shard_message_kind::batch, b); }
-std::string encode(const actors::batch_receipt& r) { return encode(shard_message_kind::receipt, r); }
-
-std::variant<actors::message_batch, actors::batch_receipt> decode_shard_message(std::string_view message) {
-  wire::reader in(message);
-  switch (decode<shard_message_kind>(in)) {
-    case shard_message_kind::batch: return decode<actors::message_batch>(in);
-    case shard_message_kind::receipt: return decode<actors::batch_receipt>(in);
-  }
-  throw decode_error("a shard sent something that is neither messages nor a receipt");
 }
 
 }  // namespace crema::cluster

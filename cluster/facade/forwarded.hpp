@@ -1,4 +1,4 @@
-// Messages to and from a shard's leader: commands, queries, and messages of other shards. Format: docs/formats/peer-protocol.md.
+// Messages to and from a shard's leader: commands and queries. Format: docs/formats/peer-protocol.md.
 //
 // The bytes come from a peer: decoding throws decode_error and touches nothing else.
 #pragma once
@@ -7,10 +7,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
-#include "actors/network/message_batch.hpp"
 #include "actors/network/requests/message_kind.hpp"
 #include "cluster/byte_layout.hpp"
 #include "core/encoding/codec.hpp"
@@ -47,10 +45,6 @@ struct forwarded_command {
   static forwarded_command decode(std::string_view bytes, const type_catalog& types);
   forwarded_response decode_response(std::string_view bytes) const { return forwarded_response::decode(bytes, *types); }
 };
-
-std::string encode(const actors::message_batch& b);
-std::string encode(const actors::batch_receipt& r);
-std::variant<actors::message_batch, actors::batch_receipt> decode_shard_message(std::string_view message);
 
 /// A page of a collection, or of what one of its finders finds.
 struct page_query {

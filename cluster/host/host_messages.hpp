@@ -31,7 +31,6 @@ enum host_channel : std::uint32_t {
   request_channel,
   bulk_request_channel,
   shard_request_channel,
-  shard_message_channel
 };
 
 inline void log_undecodable(const std::string& node, const decode_error& e) {

@@ -219,7 +219,6 @@ void shard_host::receive(input::message m) try {
   }
   if (m.channel == request_channel || m.channel == bulk_request_channel || m.channel == shard_request_channel)
     return route_.receive(m.node, actors::request_envelope::decode(m.bytes));
-  if (m.channel == shard_message_channel && parts_.on_shard_message) return parts_.on_shard_message(m.node, m.bytes);
   if (m.channel == fitness_channel) return parts_.fitness->receive(m.node, m.bytes);
   const bool is_urgent = m.channel != report_channel;
   post(std::move(m), is_urgent);

@@ -41,8 +41,6 @@ struct host_dependencies : host_settings {
   transport_factory connect;                  ///< called once
   std::shared_ptr<fitness_monitor> fitness;   ///< of the node. The host of shard 0 runs it
   std::function<bool()> is_node_ready = [] { return true; };
-  /// From another shard's leader, or to it: cluster/facade/forwarded.hpp. Throws decode_error.
-  std::function<void(const std::string& node, std::string_view message)> on_shard_message = {};
   /// `on_failure`: called on any thread if the actors stop by themselves, also through loss of leadership.
   std::function<running_actors(storage::store&, std::function<void(const std::string& why)> on_failure)> start_actors;
   /// Called on any thread after a fatal error. It must end the node, because no commit will return.

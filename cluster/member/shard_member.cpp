@@ -73,20 +73,6 @@ bool shard_member::is_confirmed_leader() const {
   return here && host_.leads() && here->is_confirmed();
 }
 
-void shard_member::bring(const actors::message_batch& messages) {
-  if (const auto here = leading().here) return here->receive_batch(messages, parts_.on_receipt);
-  const auto leader = facade_.forwarder()->leader().node;
-  if (!leader.empty()) host_.send(leader, shard_message_channel, encode(messages));
-}
-
-void shard_member::on_shard_message(const std::string& from, std::string_view message) {
-  auto received = decode_shard_message(message);
-  if (const auto* receipt = std::get_if<actors::batch_receipt>(&received)) return parts_.on_receipt(*receipt);
-  if (const auto here = leading().here)
-    here->receive_batch(std::get<actors::message_batch>(std::move(received)),
-                        [this, from](const actors::batch_receipt& r) { host_.send(from, shard_message_channel, encode(r)); });
-}
-
 // The copy has all changes that were acknowledged before this call.
 void shard_member::back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const backup_request own{std::filesystem::path(wanted.directory) / storage::name_of_shard(parts_.runtime.place.shard)};
@@ -155,7 +141,6 @@ host_dependencies shard_member::host_dependencies_of() {
   if (parts_.first_state) h.first_state = std::bind_front(parts_.first_state, h.placement.shard);
   if (const auto owner = microservice_of(system, parts_.runtime.place)) prepare_for_total_loss(h, system.microservices[*owner]);
   h.on_failure = parts_.node.on_failure;
-  if (parts_.on_receipt) h.on_shard_message = [this](const std::string& node, std::string_view m) { on_shard_message(node, m); };
   return h;
 }
 

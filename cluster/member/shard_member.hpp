@@ -18,8 +18,7 @@ class shard_member final {
  public:
   struct parts : member_dependencies {
     transport_factory connect;
-    std::function<void(const actors::batch_receipt&)> on_receipt = {};  ///< of what another shard here has sent to this one
-    timestamp started_at = {};                                          ///< the same for all shards
+    timestamp started_at = {};  ///< the same for all shards
     std::shared_ptr<faulty_machine> machine = {};
     std::shared_ptr<fitness_monitor> fitness = {};
     std::uint64_t shards_led = 1;                                  ///< by each node, about
@@ -43,8 +42,6 @@ class shard_member final {
   /// Its actors are null where another node leads.
   actors::stored_feed::leader leading() const;
   shard_reader& reader() noexcept { return *reader_; }
-  /// Sends messages to this shard's leader. Lost messages are resent.
-  void bring(const actors::message_batch& messages);
 
  private:
   member& whole() noexcept { return *parts_.whole; }
@@ -54,7 +51,6 @@ class shard_member final {
   shard_reader::parts reader_dependencies_of();
   node_faults::parts fault_dependencies_of();
   facade_dependencies facade_dependencies_of();
-  void on_shard_message(const std::string& from, std::string_view message);
   void back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done);
   running_actors start_actors(storage::store& on, std::function<void(const std::string&)> on_failure);
 

@@ -111,9 +111,6 @@ sharded_member::sharded_member(const member_dependencies& p)
     }
     of_shard.node.requests = &requests_;
     of_shard.node.name = p.cluster.node;
-    of_shard.node.send_to_shard = [this](const actors::message_batch& b) { shards_[b.to].bring(b); };
-    of_shard.node.is_shard_down = [this](shard_id other) { return host(other).is_down(); };
-    of_shard.node.is_shard_restarting = [this](shard_id other) { return host(other).is_restarting(); };
     if (p.make_copy) of_shard.node.copy = p.make_copy({shard, shards});
     of_shard.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts,
                                                                     const auto& settings) {
@@ -124,9 +121,6 @@ sharded_member::sharded_member(const member_dependencies& p)
     of_shard.old_numbers = [this] {
       const lock_guard lock(mutex_);
       return old_numbers_;
-    };
-    of_shard.on_receipt = [this](const actors::batch_receipt& r) {
-      if (const auto node = r.from < shards_.size() ? shards_[r.from].leading().here : nullptr) node->receive_receipt(r);
     };
     auto& added = shards_.emplace_back(std::move(of_shard));
     levelling_.add(

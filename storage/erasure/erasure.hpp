@@ -40,9 +40,6 @@ struct dated_aggregate {
 };
 
 struct erasure {
-  /// Marks a message_batch that carries an erasure. No context has this id.
-  static constexpr stored_id batch_context{stored_id_count + 1};
-
   struct shard_progress {
     erasure_phase phase = erasure_phase::resolving;
     std::uint64_t revision = 0;  ///< orders the changes of `obstacle`

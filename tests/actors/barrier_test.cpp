@@ -205,8 +205,8 @@ TEST_CASE("barrier: given a failed view of another microservice's events, then i
 TEST_CASE("barrier: given a silent shard that owes no amounts, when all amounts are counted, then the books are reported as balanced") {
   slow_cafeteria shards(testing::layout(1, true));
   shards.wait(1s);
-  shards.intercepts = [silent = shards.shard_of("customercenter").shared().settings.place.shard](const actors::message_batch& b) {
-    return b.from == silent && b.to != silent && b.context == actors::journal_piece::context;
+  shards.intercepts = [silent = shards.shard_of("customercenter").shared().settings.place.shard](const testing::shard_message& b) {
+    return b.from() == silent && b.to() != silent && b.responds_to<actors::journal_request>();
   };
   shards.switch_context("drink", false);
   shards.place();

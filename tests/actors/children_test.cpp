@@ -58,7 +58,7 @@ TEST_CASE("children: in every layout, parents and requests never take the same n
   std::map<std::uint64_t, std::int64_t> parents;
   for (std::uint8_t round = 1; round <= 4; ++round) {
     const idempotency_key key{{round}, 1};
-    all.intercepts = [](const actors::message_batch&) { return true; };  // the child's shard has not heard of it
+    all.intercepts = [](const testing::shard_message&) { return true; };  // the child's shard has not heard of it
     const auto children = all.owning_shard("member", ann).ask("member", ann, check_in{}, key).children;
     REQUIRE(children.size() == 1);
     CHECK(children[0].collection == "visits");

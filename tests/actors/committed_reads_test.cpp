@@ -90,9 +90,10 @@ struct kitchen : testing::stepped_shards {
   /// The coordinator's row shows its step, and the dish has only an intent.
   void commit_order(const std::string& of) {
     const auto before = rows<order>("order").size();
-    intercepts = [this](const actors::message_batch& b) {
-      if (b.context != ask_message::to_server) return false;
-      if (std::ranges::count(ask_message::decode(b.messages).items, ask_message::kind::commit, &ask_message::item::is) == 0) return false;
+    intercepts = [this](const testing::shard_message& b) {
+      if (!b.is<actors::to_ask_server>()) return false;
+      if (std::ranges::count(ask_message::decode(b.envelope.payload).items, ask_message::kind::commit, &ask_message::item::is) == 0)
+        return false;
       held_commits.push_back(b);
       return true;
     };
@@ -109,7 +110,7 @@ struct kitchen : testing::stepped_shards {
   }
   void deliver_commits() {
     intercepts = nullptr;
-    for (const auto& b : held_commits) (*this)[b.to].node().receive_batch(b, [](const actors::batch_receipt&) {});
+    for (const auto& b : held_commits) deliver(b);
     pass(100ms);
   }
 
@@ -136,7 +137,7 @@ struct kitchen : testing::stepped_shards {
 
   /// Optional: takes the place of a read of verdicts, which `answer` would serve.
   std::function<void(std::function<void()> answer, const cluster::open_entries_handler& done)> read_verdicts;
-  std::vector<actors::message_batch> held_commits;
+  std::vector<testing::shard_message> held_commits;
   process::instant time_of_resolver;
   process::event_loop::step_function step_resolver;
   intent_resolver resolver{[this] { return time_of_resolver; },

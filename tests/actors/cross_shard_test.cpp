@@ -24,7 +24,7 @@ struct three_sites : testing::stepped_shards {
     return (*this)[0].send("order", {}, compose<place>(site{3}, basket{std::move(buyer), std::move(lines)}));
   }
   void cut_off(shard_id shard) {
-    intercepts = [shard](const actors::message_batch& b) { return b.from != b.to && (b.from == shard || b.to == shard); };
+    intercepts = [shard](const testing::shard_message& b) { return b.from() != b.to() && (b.from() == shard || b.to() == shard); };
   }
   std::int64_t units_taken() {
     std::int64_t sum = 0;

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include <crema/system_builder.hpp>
+#include "actors/network/erasure_copy.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/messages/customer_principal.hpp"
 #include "storage/erasure/erasure.hpp"
@@ -248,6 +249,27 @@ TEST_CASE("erasure: it ends notifications that are retried, and waits visibly fo
   n.finish();
   n.check_forgotten();
   CHECK(n.first().sink->delivered.empty());
+}
+
+TEST_CASE("erasure: given a shard that falls silent at any point, then it names that shard, is overdue after a minute, and goes on later") {
+  salon n(2);
+  n.enter("ingeborg@example.org", "allergy");
+  n.intercepts = [passed = GENERATE(0, 1, 4)](const testing::shard_message& m) mutable {
+    return m.from() == 1 && m.is_about<actors::erasure_copy>() && passed-- <= 0;
+  };
+  const auto duty = [&] { return testing::health_of(n[0])["duties"]["details"]["erasures"]; };
+  n.begin("email=ingeborg@example.org");
+  n.wait(55s);
+  CHECK(n.report()["waitsFor"] == nlohmann::json::array({"Shard 1 does not answer."}));
+  CHECK(duty()["status"] == "UP");
+  n.wait(10s);
+  CHECK(duty()["status"] == "DEGRADED");
+  CHECK(duty()["lastError"] == "Shard 1 does not answer.");
+
+  n.intercepts = nullptr;
+  n.finish();
+  CHECK(n.report()["waitsFor"].empty());
+  CHECK(duty()["status"] == "UP");
 }
 
 TEST_CASE("erasure: it follows a person by her account and her identifying values, and leaves who acted on her visit") {

@@ -23,8 +23,8 @@ struct split_theater : testing::stepped_shards {
   void pay_bill(std::uint64_t id) { REQUIRE_FALSE(shard_of("bill").ask("bill", id, pay{}).refused); }
   // Nothing that the bills' shard sends arrives, or only its answers to inquiries.
   void cut_off_bills(bool answers = false) {
-    intercepts = [answers, bills = shard_of("bill").shared().settings.place.shard](const actors::message_batch& b) {
-      return b.from == bills && !(answers && b.context == actors::outbox_inquiry::context);
+    intercepts = [answers, bills = shard_of("bill").shared().settings.place.shard](const testing::shard_message& b) {
+      return b.from() == bills && !(answers && b.is_about<actors::outbox_inquiry>());
     };
   }
   stage stage_of(std::uint64_t id) { return rows<reservation>("reservation").at(id).status; }

@@ -1,6 +1,7 @@
 // A shard that has gone back in time is noticed, and is recovered while the others run (docs/operate/recover.md).
 #include <nlohmann/json.hpp>
 
+#include "actors/messaging/recovery_message.hpp"
 #include "actors/messaging/shard_recovery.hpp"
 #include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
@@ -46,7 +47,7 @@ void recover(testing::stepped_node& n) {
   n.start();
 }
 
-bool drops_all(const actors::message_batch& /*b*/) { return true; }
+bool drops_all(const testing::shard_message& /*b*/) { return true; }
 
 struct split_cafeteria : testing::stepped_shards {
   split_cafeteria() : stepped_shards(cafeteria::cafeteria(), {}, {1, true}) { place(); }
@@ -86,7 +87,7 @@ TEST_CASE("recovery: given a reverted shard, then it stops before any partner ta
   c.wait(100ms);
   REQUIRE(orders.failed_with.empty());
 
-  c.intercepts = [](const actors::message_batch& b) { return b.context == actors::partner_shards::recovery_context; };
+  c.intercepts = [](const testing::shard_message& b) { return b.is_about<actors::shard_greeting>(); };
   const auto placed = c.send_order(5);
   c.wait(500ms);
   c.intercepts = nullptr;
@@ -110,7 +111,7 @@ TEST_CASE("recovery: given a shard without another replica, then its contexts st
   parts.time = &orders.clock();
   parts.metrics = &metrics;
   parts.traces = &traces;
-  parts.send_to_shard = orders.send_to_shard;
+  parts.requests = orders.requests();
   parts.shard_map = orders.shard_map;
   parts.awaits_confirmation = true;
   const bool are_silent = GENERATE(false, true);
@@ -162,7 +163,9 @@ TEST_CASE("recovery: given lost orders, then their numbers are not used again, a
   const auto last = c.place();
   put_back(orders, earlier);
 
-  c.intercepts = [drinks = c.shard_of("drink").shared().settings.place.shard](const actors::message_batch& b) { return b.from == drinks; };
+  c.intercepts = [drinks = c.shard_of("drink").shared().settings.place.shard](const testing::shard_message& b) {
+    return b.from() == drinks;
+  };
   recover(orders);
   c.wait(3s);
   const auto early = c.send_order();

@@ -68,7 +68,7 @@ constexpr auto time_limit = reference_data::sync_time_limit;
 // The latte lives in shard 0, and costs 100.
 struct tills : stepped_shards {
   std::uint64_t latte = 0;
-  std::vector<actors::message_batch> held;
+  std::vector<testing::shard_message> held;
 
   explicit tills(shard_id shards = 3) : stepped_shards(price_list::declaration(), {}, shards) {
     latte = run(0, "menu", {}, price_list::add_product{"latte", 100})->answer.value().resource.id;
@@ -96,13 +96,12 @@ struct tills : stepped_shards {
     return wrong->done() && !wrong->ok() && order(shard, price)->ok();
   }
   void cut_off(const std::set<shard_id>& shards) {
-    intercepts = [this, shards](const actors::message_batch& b) {
-      if (!shards.contains(b.from) && !shards.contains(b.to)) return false;
+    intercepts = [this, shards](const testing::shard_message& b) {
+      if (!shards.contains(b.from()) && !shards.contains(b.to())) return false;
       held.push_back(b);
       return true;
     };
   }
-  void deliver(const actors::message_batch& b) { (*this)[b.to].node().receive_batch(b, {}); }
   void fail_over(shard_id shard) {
     (*this)[shard].pass_time(1ms);
     (*this)[shard].crash();
@@ -188,7 +187,7 @@ TEST_CASE("reference data: given a new leader that missed a change, then it catc
   all.wait(1s);
   CHECK_FALSE(old_price->done());
   all.cut_off({0});  // the owner is not needed
-  all.wait(100ms);
+  all.wait(actors::shard_route::resend_interval);
   CHECK(old_price->answer.value().refused.value().field == "price");
   CHECK(new_price->ok());
 }
@@ -214,7 +213,7 @@ TEST_CASE("reference data: given a leader that ends between commit and copying, 
   const auto again = all.set_price(200, key);
   CHECK_FALSE(again->done());
   all.cut_off({});
-  all.wait(100ms);
+  all.wait(actors::shard_route::resend_interval);
   CHECK(again->answer.value().replayed);
   CHECK(all.sells_at(1, 200));
 }
@@ -243,9 +242,9 @@ TEST_CASE("reference data: an answer to a former leader does not count for a new
   all.fail_over(1);
   all.cut_off({1});
   all.run_until_idle();
-  std::erase_if(all.held, [](const auto& b) { return b.context != actors::reference_message::context; });
+  std::erase_if(all.held, [](const testing::shard_message& m) { return !m.is_about<actors::reference_message>(); });
   const auto late = all.held.at(0);
-  REQUIRE(actors::reference_message::decode(late.messages, 2).is_answer);
+  REQUIRE(late.is_reply());
   all.miss_price(1, 200);
   all.fail_over(1);
   all.deliver(late);
@@ -283,9 +282,11 @@ TEST_CASE("reference data: given a shard that has lost a copy which it had confi
 
 TEST_CASE("reference data: rows that cannot be read do not replace the copy") {
   tills all(2);
-  const actors::reference_message m{false, 1, 1, {{9, 9}, {}}, {{0, "x"}}};
   all.cut_off({0});
-  all.deliver({0, 1, actors::reference_message::context, {}, m.encode()});
+  all.set_price(200);
+  auto question = *std::ranges::find_if(all.held, &testing::shard_message::is<actors::reference_message>);
+  question.envelope.payload = actors::reference_message{{{9, 9}, {}}, {{0, "x"}}}.encode();
+  all.deliver(question);
   all.run_until_idle();
   CHECK(all.sells_at(1, 100));
 }
@@ -345,7 +346,7 @@ TEST_CASE("reference data: of two transactions that each check the rows and add 
 TEST_CASE("reference data: a policy sees the change that has caused it, before any copy has it") {
   stepped_shards all(declare_directory(), {}, GENERATE(layouts()));
   all.wait(1s);
-  all.intercepts = [](const actors::message_batch& b) { return b.context == actors::reference_message::context; };
+  all.intercepts = [](const testing::shard_message& b) { return b.is_about<actors::reference_message>(); };
   (void)all.shard_of("entry").send("entry", {}, compose<add_entry>(title{"tea"}));
   all.wait(1s);
   const auto counted = all.rows<census>("census");

@@ -176,7 +176,7 @@ TEST_CASE("settlement: given a step that fails, then the item stays open, and th
 
 TEST_CASE("settlement: given amounts that do not reach their book, then nothing is written off") {
   damaged_cafeteria c(testing::layout{1, true});
-  c.intercepts = [](const actors::message_batch& b) { return b.context == actors::journal_piece::context; };
+  c.intercepts = [](const testing::shard_message& b) { return b.responds_to<actors::journal_request>(); };
   const auto refused = c.settle({c.open_item(c.place()), true, "lost"});
   REQUIRE_FALSE(refused.ok());
   CHECK_THAT(refused.why().detail, Catch::Contains("not up to date"));

@@ -21,7 +21,7 @@ bool stepped_shards::step() {
   if (message_route_.empty()) return false;
   const auto next = std::move(message_route_.front());
   message_route_.pop_front();
-  next();
+  deliver(next);
   return true;
 }
 
@@ -105,12 +105,9 @@ void stepped_shards::start(stores data, timestamp time) {
     if (time.ms != 0) n.clock().advance(std::chrono::milliseconds(time.ms - n.clock().wall().ms));
     n.transport = transport_;
     n.shard_map = shard_map_.get();
-    n.send_to_shard = [this](const actors::message_batch& b) {
-      if (intercepts && intercepts(b)) return;
-      message_route_.emplace_back([this, b] {
-        nodes_[b.to]->node().receive_batch(b, [this](const actors::batch_receipt& r) { nodes_[r.from]->node().receive_receipt(r); });
-      });
-    };
+    n.connect([this](const shard_message& m) {
+      if (!intercepts || !intercepts(m)) message_route_.push_back(m);
+    });
     n.start();
   }
 }

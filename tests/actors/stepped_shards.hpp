@@ -24,8 +24,8 @@ class stepped_shards {
   stepped_shards(system_declaration system, actors::runtime_settings settings, layout in,
                  std::shared_ptr<service_transport> transport = nullptr);
 
-  /// Optional. Returning true removes the batch from the transport.
-  std::function<bool(const actors::message_batch&)> intercepts;
+  /// Optional. Returning true removes the message from the transport.
+  std::function<bool(const shard_message&)> intercepts;
   std::string erasure_list;  ///< for restore()
 
   stepped_node& operator[](shard_id shard) { return *nodes_.at(shard); }
@@ -33,6 +33,8 @@ class stepped_shards {
   timestamp now() { return nodes_.front()->clock().wall(); }
   const actors::runtime_settings& settings() const { return settings_; }
 
+  /// For a message that was intercepted: it arrives now.
+  void deliver(const shard_message& m) { nodes_.at(m.to())->receive(m); }
   /// Handles one actor or transport message, or one commit. Returns false when idle.
   bool step();
   void run_until_idle();
@@ -73,7 +75,7 @@ class stepped_shards {
   const std::shared_ptr<service_transport> transport_;
   stores stores_;
   std::unique_ptr<storage::shard_map> shard_map_;
-  std::deque<std::function<void()>> message_route_;
+  std::deque<shard_message> message_route_;
   std::vector<std::unique_ptr<stepped_node>> nodes_;
   std::uint64_t restores_ = 0;
 };

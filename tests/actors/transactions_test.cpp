@@ -188,10 +188,10 @@ using by_account = std::map<std::uint64_t, std::int64_t>;
 /// "ok", "waits", or the detail of the rejection.
 std::string outcome_of(const answer& a) { return !a->done() ? "waits" : a->ok() ? "ok" : a->answer->refused->detail; }
 
-bool is_of_asks(const actors::message_batch& b) { return b.context == ask_message::to_server || b.context == ask_message::to_client; }
+bool is_of_asks(const testing::shard_message& b) { return b.is<actors::to_ask_server>() || b.is<actors::to_ask_client>(); }
 
-bool carries(const actors::message_batch& b, ask_message::kind kind) {
-  return is_of_asks(b) && std::ranges::count(ask_message::decode(b.messages).items, kind, &ask_message::item::is) > 0;
+bool carries(const testing::shard_message& b, ask_message::kind kind) {
+  return is_of_asks(b) && std::ranges::count(ask_message::decode(b.envelope.payload).items, kind, &ask_message::item::is) > 0;
 }
 
 actors::runtime_settings slow_clerks() {
@@ -225,10 +225,10 @@ struct bank : testing::stepped_shards {
     of_accounts.slow_min = of_accounts.slow_max = by;
   }
   void cut_off(shard_id shard) {
-    intercepts = [shard](const actors::message_batch& b) { return b.from != b.to && (b.from == shard || b.to == shard); };
+    intercepts = [shard](const testing::shard_message& b) { return b.from() != b.to() && (b.from() == shard || b.to() == shard); };
   }
   void lose_all(ask_message::kind kind) {
-    intercepts = [kind](const actors::message_batch& b) { return carries(b, kind); };
+    intercepts = [kind](const testing::shard_message& b) { return carries(b, kind); };
   }
   void kill_partition_of(std::uint64_t id) {
     auto& shared = home(id).shared();
@@ -502,7 +502,7 @@ TEST_CASE("transactions: readers that keep coming do not starve a writer") {
 TEST_CASE("transactions: a participant that only reads stores nothing, and gets no commit decision") {
   bank b(3);
   const auto records = b.home(2).rows_in(storage::table::journal);
-  b.intercepts = [](const actors::message_batch& batch) {
+  b.intercepts = [](const testing::shard_message& batch) {
     CHECK_FALSE(carries(batch, ask_message::kind::commit));
     return false;
   };
@@ -910,16 +910,16 @@ TEST_CASE("transactions: a chain commits once, whichever message between its sha
   for (int nth = 0, messages = 1; nth < messages; ++nth) {
     CAPTURE(fault, nth);
     bank b(3);
-    std::optional<actors::message_batch> caught;
+    std::optional<testing::shard_message> caught;
     messages = 0;
-    b.intercepts = [&](const actors::message_batch& batch) {
-      if (!is_of_asks(batch) || messages++ != nth) return false;
+    b.intercepts = [&](const testing::shard_message& batch) {
+      if (!(is_of_asks(batch) || batch.is_about<actors::ask_server_probe>()) || messages++ != nth) return false;
       caught = batch;
       return fault != "repeated";
     };
     const auto sent = b.begin(1, changing(-5, {change(2, 5), forward(2, 3, 2)}));
     if (fault != "repeated") b.pass(1s);
-    if (fault != "lost" && caught) b[caught->to].node().receive_batch(*caught, [](const actors::batch_receipt&) {});
+    if (fault != "lost" && caught) b.deliver(*caught);
     CHECK(b.settle() == by_account{{1, -5}, {2, 3}, {3, 2}});
     CHECK(outcome_of(sent) == "ok");
   }
@@ -927,7 +927,7 @@ TEST_CASE("transactions: a chain commits once, whichever message between its sha
 
 TEST_CASE("transactions: a nested ask is answered before its step is durable, and the chain commits only with that step's vote") {
   bank b(3);
-  b.intercepts = [](const actors::message_batch& batch) { return batch.from == 0 && carries(batch, ask_message::kind::reply); };
+  b.intercepts = [](const testing::shard_message& batch) { return batch.from() == 0 && carries(batch, ask_message::kind::reply); };
   const auto sent = b.begin(1, changing(0, {forward(2, 3, 2)}));
   CHECK(b.holds(2).size() == 1);
   CHECK(outcome_of(sent) == "waits");
@@ -939,8 +939,8 @@ TEST_CASE("transactions: a nested ask is answered before its step is durable, an
 TEST_CASE("transactions: given a chain that returns to a shard, and slow disks, then no two votes wait for each other") {
   bank b(3);
   const auto sent = b.home(1).send("account", 1, changing(0, {{{instruction{"forward twice", 2, 7, 3}}}}));
-  b.intercepts = [&](const actors::message_batch& batch) {
-    if (is_of_asks(batch)) b[batch.to].node().receive_batch(batch, [](const actors::batch_receipt&) {});
+  b.intercepts = [&](const testing::shard_message& batch) {
+    if (is_of_asks(batch)) b.deliver(batch);
     return is_of_asks(batch);
   };
   do
@@ -953,7 +953,7 @@ TEST_CASE("transactions: given a chain that returns to a shard, and slow disks, 
 TEST_CASE("transactions: given a step that is lost after its early reply, then the chain runs again") {
   bank b(3);
   bool has_replied = false;
-  b.intercepts = [&](const actors::message_batch& batch) {
+  b.intercepts = [&](const testing::shard_message& batch) {
     has_replied |= carries(batch, ask_message::kind::early_reply);
     return false;
   };
@@ -988,7 +988,7 @@ TEST_CASE("transactions: when a client gets its answer, every aggregate of the c
 
 TEST_CASE("transactions: given a shard that does not get the verdict, then the answer waits for a second, and names that shard") {
   bank b(3);
-  b.intercepts = [](const actors::message_batch& batch) { return batch.to == 2 && carries(batch, ask_message::kind::commit); };
+  b.intercepts = [](const testing::shard_message& batch) { return batch.to() == 2 && carries(batch, ask_message::kind::commit); };
   const auto sent = b.begin(1, changing(-5, {change(2, 3), change(3, 2)}));
   b.pass(990ms);
   CHECK(outcome_of(sent) == "waits");

@@ -5,6 +5,11 @@
 #include <catch2/catch.hpp>
 
 #include <crema/decider.hpp>
+#include "actors/messaging/outbox_inquiry.hpp"
+#include "actors/messaging/recovery_message.hpp"
+#include "actors/network/journal_message.hpp"
+#include "actors/network/message_batch.hpp"
+#include "actors/reference/reference_message.hpp"
 #include "cluster/facade/forwarded.hpp"
 #include "cluster/fitness/fitness_report.hpp"
 #include "cluster/host/host_requests.hpp"
@@ -63,8 +68,6 @@ TEST_CASE("layout: given a message between nodes, then it has the documented byt
   check_bytes(envelope{row, 300, "raft"}, "0700000000000000 0161 0173 01 ac02 72616674");
   check_bytes(shard_metadata{1, 2, 3, 4, 5, "h", {{7}}, {{"n", row}}, {"n"}, 3},
               "01 02 03 04 05 0168 01 0700000000000000 00 01 016e 0700000000000000 0161 0173 01 01 03");
-  check_hex(encode(actors::message_batch{1, 2, stored_id{3}, {4, 5}, "m", "s"}), "01 01 02 03 04 05 0173 6d");
-  check_hex(encode(actors::batch_receipt{1, 2, stored_id{3}, {4, 5}, 6, "s"}), "02 01 02 03 04 05 06 0173");
   const rejection shed{rejection_kind::overloaded, "d", "f", 1000};
   check_hex(forwarded_response{{shed, {}, false}}.encode(), "02 05 0164 0166 e807");
   const auto pending = forwarded_response{{{}, {}, false, {0, 3}}}.encode();
@@ -113,6 +116,25 @@ TEST_CASE("layout: a truncated message is rejected, and bytes that a later versi
   CHECK(decode<replica_reset>(bytes + "more").why == replica_reset::reason::moved);
   bytes.pop_back();
   CHECK_THROWS_AS(decode<replica_reset>(bytes), decode_error);
+}
+
+TEST_CASE("layout: given a message between the actors of two shards, then it has the documented bytes") {
+  const auto check = []<class Message>(const Message& m, const std::string& hex) {
+    check_hex(m.encode(), hex);
+    CHECK(Message::decode(m.encode()).encode() == m.encode());
+  };
+  check(actors::message_batch{stored_id{3}, "m"}, "03 016d");
+  check(actors::batch_receipt{300}, "ac02");
+  check(actors::journal_request{actors::reader_of_view(stored_id{1}), 3, 4}, "02 03 04");
+  check(actors::journal_piece{1, 2, 3, "r", true}, "01 02 03 0172 01");
+  check(actors::event_notice{actors::reader_of_view(stored_id{1})}, "02");
+  check(actors::amounts_notice{300}, "ac02");
+  check(actors::amounts_counted{300}, "ac02");
+  check(actors::outbox_inquiry{stored_id{3}}, "03");
+  check(actors::outbox_end{{300, 2}}, "ac02 02");
+  check(actors::reference_message{{{1, 7}, {2, 8}}, {{1, "r"}}}, "01 0700000000000000 00 02 0800000000000000 01 0172");
+  check(actors::recovery_inquiry{1, 2}, "01 02");
+  check(actors::recovery_piece{5, {}, {{stored_id{3}, "m"}}, {{"k", "v"}}}, "05 00 01 03 016d 016b 0176");
 }
 
 }  // namespace crema::cluster::byte_layout_test

@@ -105,10 +105,10 @@ void abort_old_chains(actors::services& partner) {
     if (partner.time.steady_ms() - c->since_ms > patience_ms) partner.transactions.carry_out(c->id, std::nullopt);
 }
 
-actors::message_batch without_causes(actors::message_batch b, const type_catalog& types) {
-  if (b.context != actors::journal_piece::context) return b;
-  auto piece = actors::journal_piece::decode(b.messages);
-  const auto records = piece.decode_records(b.from, types);
+testing::shard_message without_causes(testing::shard_message m, const type_catalog& types) {
+  if (!m.responds_to<actors::journal_request>()) return m;
+  auto piece = actors::journal_piece::decode(m.envelope.payload);
+  const auto records = piece.decode_records(m.from(), types);
   piece.records.clear();
   for (const auto& whole : records) {
     auto r = *whole;
@@ -116,8 +116,8 @@ actors::message_batch without_causes(actors::message_batch b, const type_catalog
     r.arrived_from.reset();
     piece.add(r.sequence, r.partition, storage::encode_body(r, types));
   }
-  b.messages = piece.encode();
-  return b;
+  m.envelope.payload = piece.encode();
+  return m;
 }
 
 std::unique_ptr<storage::store> copy_of(const storage::store& disk) {
@@ -177,7 +177,7 @@ class unreplicated_shards final : public shard_site {
       settings.place = {shard, shards_};
       settings.seed = plan.seed + shard;
       m.node = std::make_unique<testing::virtual_node>(people_who_call(), settings, m.disk);
-      m.node->send_to_shard = [this](const actors::message_batch& b) { carry_batch(b); };
+      m.node->connect([this](const testing::shard_message& sent) { send(sent); });
       m.node->shard_map = &shard_map_;
       m.node->clock().jump(milliseconds(random_.below(50)));
     }
@@ -223,8 +223,8 @@ class unreplicated_shards final : public shard_site {
     std::shared_ptr<storage::store> disk;
     std::shared_ptr<canary_disk> sick;  // null if the disk is healthy
     std::unique_ptr<testing::virtual_node> node;
-    std::vector<actors::message_batch> asks;  // some come once more after a crash
-    std::uint64_t incarnation = 0;            // of its ask server, as it was last heard; only for a canary
+    std::vector<testing::shard_message> asks;  // some come once more after a crash
+    std::uint64_t incarnation = 0;             // of its ask server, as it was last heard; only for a canary
     bool has_failed = false;
   };
 
@@ -249,10 +249,10 @@ class unreplicated_shards final : public shard_site {
     if (m.sick) m.sick->crash();
     if (broken_ == shards_canary::forget_arrivals) forget_arrivals(*m.disk, shards_);
     m.node->start();
-    for (auto n = std::min<std::size_t>(m.asks.size(), 4); n > 0; --n) carry_batch(m.asks[random_.below(m.asks.size())]);
+    for (auto n = std::min<std::size_t>(m.asks.size(), 4); n > 0; --n) send(m.asks[random_.below(m.asks.size())]);
   }
-  void carry(shard_id to, const std::function<void(actors::shard&)>& take) {
-    const auto arrive = [this, to, take] { take(machines_[to].node->node()); };
+  void carry(const testing::shard_message& m) {
+    const auto arrive = [this, m] { machines_[m.to()].node->receive(m); };
     if (is_troubled_ && random_.one_in(6)) {
       ++out_.lost;
       return;
@@ -263,26 +263,24 @@ class unreplicated_shards final : public shard_site {
     under_way_.emplace(now_ + delay(), arrive);
     ++out_.doubled;
   }
-  void readdress_asks(actors::message_batch& b) {
-    if (b.context != actors::ask_message::to_server && b.context != actors::ask_message::to_client) return;
-    auto m = actors::ask_message::decode(b.messages);
-    for (auto& item : m.items)
-      if (b.context == actors::ask_message::to_client)
-        machines_[b.from].incarnation = item.server;
+  void readdress_asks(testing::shard_message& m) {
+    if (m.responds_to<actors::ask_server_probe>())
+      machines_[m.from()].incarnation = actors::server_incarnation::decode(m.envelope.payload).number;
+    if (!m.is<actors::to_ask_server>() && !m.is<actors::to_ask_client>()) return;
+    auto content = actors::ask_message::decode(m.envelope.payload);
+    for (auto& item : content.items)
+      if (m.is<actors::to_ask_client>())
+        machines_[m.from()].incarnation = item.server;
       else
-        item.server = machines_[b.to].incarnation;
-    b.messages = m.encode();
+        item.server = machines_[m.to()].incarnation;
+    m.envelope.payload = content.encode();
   }
-  void carry_batch(actors::message_batch b) {
-    if (broken_ == shards_canary::accept_old_asks) readdress_asks(b);
-    if (broken_ == shards_canary::project_without_causes) b = without_causes(std::move(b), machines_[0].node->system().catalog());
-    if (b.context == actors::ask_message::to_server &&
-        actors::ask_message::decode(b.messages).items.front().is == actors::ask_message::kind::ask)
-      machines_[b.to].asks.push_back(b);
-    carry(b.to, [this, b](actors::shard& receiver) {
-      receiver.receive_batch(
-          b, [this](const actors::batch_receipt& r) { carry(r.from, [r](actors::shard& sender) { sender.receive_receipt(r); }); });
-    });
+  void send(testing::shard_message m) {
+    if (broken_ == shards_canary::accept_old_asks) readdress_asks(m);
+    if (broken_ == shards_canary::project_without_causes) m = without_causes(std::move(m), machines_[0].node->system().catalog());
+    if (m.is<actors::to_ask_server>() && actors::ask_message::decode(m.envelope.payload).items.front().is == actors::ask_message::kind::ask)
+      machines_[m.to()].asks.push_back(m);
+    carry(m);
   }
 
   testing::rng random_;

@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 
+#include "actors/network/shard_requests.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
 #include "actors/transactions/remote/ask_server.hpp"
 #include "core/base/process/assertion.hpp"
@@ -17,14 +18,14 @@ namespace crema::actors {
 namespace {
 
 constexpr milliseconds look_at_open_asks_every{10};
-constexpr milliseconds resend_after{250};  // an ask or a verdict
-constexpr milliseconds probe_shard_every{250};
+// Asks and verdicts share one-way messages, whose order the protocol uses, and each has its own end. So this actor repeats them itself.
+constexpr milliseconds resend_after{250};
+constexpr milliseconds look_at_silent_shard_every{250};  // the first look sends a probe
 constexpr milliseconds repeat_during_restart_every{100};
-constexpr int unanswered_probes_max = 3;         // then the circuit opens, so after a second of silence
+constexpr int silent_looks_max = 3;              // then the circuit opens, so after a second of silence
 constexpr std::uint64_t numbers_reserved = 256;  // at a time, in each context
 
 struct send_items {};
-struct resend_verdicts {};
 struct look_at_asks {
   std::int64_t due_ms = 0;
 };
@@ -45,12 +46,15 @@ class ask_client : public base_actor {
 
   caf::behavior make_behavior() override {
     send_verdicts({});
-    return handle([this](outgoing_ask& ask) { receive(std::move(ask)); }, [this](const message_batch& b) { receive(b); },
-                  [this](send_items) { flush(); }, [this](const chain_committed& m) { send_verdicts(m.id); },
+    return handle([this](outgoing_ask& ask) { receive(std::move(ask)); },
+                  [this](const incoming<to_ask_client>& m) { receive(m.from, m.what.content); }, [this](send_items) { flush(); },
+                  [this](const chain_committed& m) { send_verdicts(m.id); },
                   [this](const chain_notice& m) { queue_for_each(m.shards, m.item); }, [](const verdict_deadline&) {},
-                  [this](resend_verdicts) {
-                    will_resend_ = false;
-                    send_verdicts({});
+                  [this](const response_to<ask_server_probe>& reply) {
+                    if (!probes_.accept(reply)) return;
+                    note_answer(reply.from);
+                    shards_[reply.from].server = reply.what.number;
+                    send_unsent();
                   },
                   [this](const reservation_written& m) { on_reserved(m.up_to); },
                   [this](look_at_asks m) {
@@ -60,6 +64,7 @@ class ask_client : public base_actor {
   }
 
   void on_exit() override {
+    probes_.cancel_all();
     sent_.clear();
     while (!awaited_votes_.empty()) end_vote(awaited_votes_.begin()->first, false);
     unsent_.clear();
@@ -87,15 +92,11 @@ class ask_client : public base_actor {
   };
   struct partner_shard {
     ask_message queued;
-    std::uint64_t server = 0;                 // its incarnation, as it was last heard; 0: not yet
-    std::optional<std::int64_t> probe_at_ms;  // set while it owes an answer
-    int unanswered_probes = 0;
+    std::uint64_t server = 0;                // its incarnation, as it was last heard; 0: not yet
+    std::optional<std::int64_t> look_at_ms;  // set while it owes an answer
+    int silent_looks = 0;
 
-    bool is_open() const noexcept { return unanswered_probes > unanswered_probes_max; }
-    void stop_probing() noexcept {
-      probe_at_ms.reset();
-      unanswered_probes = 0;
-    }
+    bool is_open() const noexcept { return silent_looks > silent_looks_max; }
   };
   struct reserved_numbers {
     std::uint64_t at_start = 0, requested = 0, durable = 0;
@@ -119,7 +120,7 @@ class ask_client : public base_actor {
     for (auto at = unsent_.begin(); at != unsent_.end() && may_leave(*at->ask);) {
       const auto to = at->ask.to();
       if ((at->server = shards_[to].server) == 0) {
-        if (!shards_[to].probe_at_ms) queue(to, {kind::probe});
+        if (!shards_[to].look_at_ms) probes_.send(to, {});
         expect_answer(to);
         ++at;
         continue;
@@ -139,7 +140,7 @@ class ask_client : public base_actor {
   }
 
   void expect_answer(shard_id of) {
-    if (auto& probe_at_ms = shards_[of].probe_at_ms; !probe_at_ms) probe_at_ms = shared_.time.steady_ms() + probe_shard_every.count();
+    if (auto& look_at_ms = shards_[of].look_at_ms; !look_at_ms) look_at_ms = shared_.time.steady_ms() + look_at_silent_shard_every.count();
   }
 
   void send_verdicts(std::optional<storage::chain_id> only) {
@@ -147,7 +148,9 @@ class ask_client : public base_actor {
     for (const auto& v : all)
       if (only || v.sequence < resends_before_) queue_for_each(v.shards, {kind::commit, v.id, v.sequence});
     if (!only) resends_before_ = shared_.journal.durable();
-    if (!all.empty() && !std::exchange(will_resend_, true)) send_after(this, resend_after, resend_verdicts{});
+    if (all.empty() || resend_verdicts_at_ms_ != never_armed) return;
+    resend_verdicts_at_ms_ = shared_.time.steady_ms() + resend_after.count();
+    arm();
   }
 
   void queue_for_each(std::uint64_t shards, const ask_message::item& item) {
@@ -166,7 +169,7 @@ class ask_client : public base_actor {
       if (shards_[to].queued.items.empty()) continue;
       auto m = std::exchange(shards_[to].queued, {});
       m.next_sequence = shared_.journal.next_sequence();
-      shared_.send_to_shard({place_.shard, to, ask_message::to_server, {}, m.encode()});
+      shared_.network.send(to, to_ask_server{std::move(m)});
     }
   }
 
@@ -211,25 +214,33 @@ class ask_client : public base_actor {
 
   // Receiving
 
-  void receive(const message_batch& b) try {
-    auto m = ask_message::decode(b.messages);
+  void note_answer(shard_id from) {
+    if (shards_.at(from).is_open()) set_circuit(from, false);
+    stop_probing(from);
+  }
+
+  void stop_probing(shard_id shard) {
+    probes_.cancel(shard);
+    shards_[shard].look_at_ms.reset();
+    shards_[shard].silent_looks = 0;
+  }
+
+  void receive(shard_id from, const ask_message& m) try {
     shared_.journal.advance_to(m.next_sequence);
-    if (shards_.at(b.from).is_open()) set_circuit(b.from, false);
-    shards_[b.from].stop_probing();
+    note_answer(from);
     std::vector<storage::chain_id> confirmed;
-    for (auto& item : m.items) {
-      shards_[b.from].server = item.server;
+    for (const auto& item : m.items) {
+      shards_[from].server = item.server;
       if (item.is == kind::reply || item.is == kind::retry) end_vote(item.ask, item.is == kind::reply);
       if (item.is == kind::reply || item.is == kind::early_reply) on_reply(item);
       if (item.is == kind::retry) on_retry(item);
-      if (item.is == kind::inquiry) on_inquiry(b.from, item);
+      if (item.is == kind::inquiry) on_inquiry(from, item);
       if (item.is == kind::committed) confirmed.push_back(item.chain);
     }
-    if (!confirmed.empty()) shared_.transactions.confirm(b.from, confirmed);
+    if (!confirmed.empty()) shared_.transactions.confirm(from, confirmed);
     send_unsent();
   } catch (const decode_error& e) {
-    telemetry::log(telemetry::level::error, "cannot read replies from another shard",
-                   {{"shard", std::to_string(b.from)}, {"why", e.what()}});
+    telemetry::log(telemetry::level::error, "cannot read replies from another shard", {{"shard", std::to_string(from)}, {"why", e.what()}});
   }
 
   void on_reply(const ask_message::item& item) {
@@ -296,6 +307,10 @@ class ask_client : public base_actor {
       ++at;
     }
     look_at_votes(now_ms);
+    if (now_ms >= resend_verdicts_at_ms_) {
+      resend_verdicts_at_ms_ = never_armed;
+      send_verdicts({});
+    }
     send_unsent();
     arm();
   }
@@ -304,7 +319,7 @@ class ask_client : public base_actor {
   void look_at_votes(std::int64_t now_ms) {
     for (auto at = awaited_votes_.begin(); at != awaited_votes_.end();) {
       auto& [id, vote] = *at++;
-      if (is_unreachable(vote.from) || shared_.is_shard_restarting(vote.from) || now_ms >= vote.deadline_ms) {
+      if (is_unreachable(vote.from) || shared_.network.is_restarting(vote.from) || now_ms >= vote.deadline_ms) {
         end_vote(id, false);
       } else if (now_ms - vote.sent_ms >= resend_after.count()) {
         vote.sent_ms = now_ms;
@@ -316,15 +331,15 @@ class ask_client : public base_actor {
 
   void probe_if_silent(shard_id to, std::int64_t now_ms) {
     auto& shard = shards_[to];
-    if (!shard.probe_at_ms || now_ms < *shard.probe_at_ms) return;
-    if (shared_.is_shard_down(to) || shared_.is_shard_restarting(to)) {  // its return is known without a probe, and sooner
+    if (!shard.look_at_ms || now_ms < *shard.look_at_ms) return;
+    if (shared_.network.is_down(to) || shared_.network.is_restarting(to)) {  // its return is known without a probe, and sooner
       shared_.open_circuits &= ~(std::uint64_t{1} << to);
-      return shard.stop_probing();
+      return stop_probing(to);
     }
-    shard.probe_at_ms = now_ms + probe_shard_every.count();
-    queue(to, {kind::probe});
+    shard.look_at_ms = now_ms + look_at_silent_shard_every.count();
+    if (!probes_.is_open(to)) probes_.send(to, {});
     if (shard.is_open()) return;
-    ++shard.unanswered_probes;
+    ++shard.silent_looks;
     if (shard.is_open()) set_circuit(to, true);
   }
 
@@ -334,7 +349,7 @@ class ask_client : public base_actor {
       ask.answer({.refused = chain_has_ended()});
     else if (is_unreachable(ask.to()))
       refuse_as_unreachable(ask);
-    else if (shared_.is_shard_restarting(ask.to()))
+    else if (shared_.network.is_restarting(ask.to()))
       return repeats_for_restart(a, now_ms);
     else if (now_ms >= ask->deadline_ms)
       ask.answer({.refused = rejection::timed_out("'" + partner_of(ask) + "' did not answer in time.")});
@@ -357,8 +372,8 @@ class ask_client : public base_actor {
   void arm() {
     const auto now_ms = shared_.time.steady_ms();
     const bool is_idle = sent_.empty() && unsent_.empty() && refused_for_now_.empty() && awaited_votes_.empty();
-    auto next_ms = is_idle ? never_armed : now_ms + look_at_open_asks_every.count();
-    for (const auto& shard : shards_) next_ms = std::min(next_ms, shard.probe_at_ms.value_or(never_armed));
+    auto next_ms = std::min(resend_verdicts_at_ms_, is_idle ? never_armed : now_ms + look_at_open_asks_every.count());
+    for (const auto& shard : shards_) next_ms = std::min(next_ms, shard.look_at_ms.value_or(never_armed));
     if (armed_for_ms_ <= next_ms) return;
     armed_for_ms_ = next_ms;
     send_after(this, milliseconds(std::max<std::int64_t>(next_ms - now_ms, 1)), look_at_asks{next_ms});
@@ -366,7 +381,7 @@ class ask_client : public base_actor {
 
   // Refusals
 
-  bool is_unreachable(shard_id to) const { return shards_[to].is_open() || shared_.is_shard_down(to); }
+  bool is_unreachable(shard_id to) const { return shards_[to].is_open() || shared_.network.is_down(to); }
 
   void set_circuit(shard_id to, bool is_open) const {
     const auto bit = std::uint64_t{1} << to;
@@ -398,9 +413,10 @@ class ask_client : public base_actor {
   std::list<open_ask> unsent_, refused_for_now_;
   std::map<ask_id, open_ask> sent_;
   std::map<ask_id, awaited_vote> awaited_votes_;
-  std::int64_t armed_for_ms_ = never_armed;
+  std::int64_t armed_for_ms_ = never_armed, resend_verdicts_at_ms_ = never_armed;
+  shard_requests<ask_server_probe> probes_{&shared_.network, address()};
   std::uint64_t resends_before_ = shared_.journal.durable();  // later verdicts have not waited long
-  bool will_flush_ = false, will_resend_ = false;
+  bool will_flush_ = false;
 };
 
 }  // namespace

@@ -11,7 +11,7 @@
 #include "actors/execution/base_actor.hpp"
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "actors/network/message_batch.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 #include "core/base/process/assertion.hpp"
 
@@ -47,10 +47,8 @@ struct ask_client_dependencies : shard_dependencies {
   std::vector<context_status>& contexts;
   transaction_manager& transactions;
   actors::directory& directory;
-  const std::function<void(const message_batch&)>& send_to_shard;
+  request_endpoint& network;
   std::atomic<std::uint64_t>& open_circuits;  ///< a bit for each shard that is silent
-  const std::function<bool(shard_id)>& is_shard_down;
-  const std::function<bool(shard_id)>& is_shard_restarting;
 };
 
 /// `parent` monitors it.

@@ -46,6 +46,14 @@ void put_path(wire::writer& out, const decision_path& path, const type_catalog& 
 
 }  // namespace
 
+std::string server_incarnation::encode() const {
+  wire::writer out;
+  out.fixed64(number);
+  return out.str();
+}
+
+server_incarnation server_incarnation::decode(std::string_view bytes) { return {wire::reader(bytes).fixed64()}; }
+
 std::string ask_message::encode() const {
   wire::writer out;
   out.varint(next_sequence);

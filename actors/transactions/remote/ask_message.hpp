@@ -1,5 +1,5 @@
-// What the ask client of one shard and the ask server of another one tell each other (docs/adr/0001). It travels in a message_batch, and
-// gets no receipt. Any of it may be lost, late or repeated. Format: docs/formats/peer-protocol.md. FROZEN.
+// What the ask client of one shard and the ask server of another one tell each other (docs/adr/0001). Any of it may be lost, late
+// or repeated. Format: docs/formats/peer-protocol.md. FROZEN.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/dispatch/message_dispatcher.hpp"
+#include "actors/network/requests/message_kind.hpp"
 #include "actors/transactions/locks/deadlocks.hpp"
 #include "actors/transactions/remote/remote_work.hpp"
 
@@ -20,25 +21,21 @@ struct ask_id {
 };
 
 struct ask_message {
-  /// They mark the batch. No context has these ids.
-  static constexpr stored_id to_server{stored_id_count + 2}, to_client{stored_id_count + 3};
-
   enum class kind : std::uint8_t {
     ask = 1,          ///< `number`: the milliseconds that are left
     abort = 2,        ///< of `chain`
-    probe = 3,        ///< the server sends it back
-    reply = 4,        ///< to `ask`
-    retry = 5,        ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
-    inquiry = 6,      ///< `chain` has not ended here. `number`: 1 if it has waited for a lock. The body has its decision_waits
-    commit = 7,       ///< of `chain`. `number`: the sequence of its root's record
-    committed = 8,    ///< the server has durably recorded the steps of `chain`
-    early_reply = 9,  ///< to a nested `ask`, before the intents are durable. It is no vote: the reply follows
-    undecided = 10,   ///< to an inquiry: the coordinator still knows `chain`
-    search = 11,      ///< the body has a deadlock_probe, which has reached `chain`
-    victim = 12,      ///< to the coordinator of `chain`, which is the youngest transaction of a deadlock
+    reply = 3,        ///< to `ask`
+    retry = 4,        ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
+    inquiry = 5,      ///< `chain` has not ended here. `number`: 1 if it has waited for a lock. The body has its decision_waits
+    commit = 6,       ///< of `chain`. `number`: the sequence of its root's record
+    committed = 7,    ///< the server has durably recorded the steps of `chain`
+    early_reply = 8,  ///< to a nested `ask`, before the intents are durable. It is no vote: the reply follows
+    undecided = 9,    ///< to an inquiry: the coordinator still knows `chain`
+    search = 10,      ///< the body has a deadlock_probe, which has reached `chain`
+    victim = 11,      ///< to the coordinator of `chain`, which is the youngest transaction of a deadlock
   };
   struct item {
-    kind is = kind::probe;
+    kind is = kind::ask;
     storage::chain_id chain{};
     std::uint64_t number = 0;
     ask_id ask{};
@@ -53,6 +50,39 @@ struct ask_message {
   std::string encode() const;
   /// Throws decode_error.
   static ask_message decode(std::string_view bytes);
+};
+
+/// An ask_message in one direction. The items of many transactions share it, and their replies leave at different times, so it has no
+/// response.
+template <message_kind Kind>
+struct directed_ask_message {
+  static constexpr auto kind = Kind;
+  using response = void;
+
+  ask_message content;
+
+  std::string encode() const { return content.encode(); }
+  /// Throws decode_error.
+  static directed_ask_message decode(std::string_view bytes) { return {ask_message::decode(bytes)}; }
+};
+using to_ask_server = directed_ask_message<message_kind::asks>;
+using to_ask_client = directed_ask_message<message_kind::ask_replies>;
+
+struct server_incarnation {
+  std::uint64_t number = 0;
+
+  std::string encode() const;
+  /// Throws decode_error.
+  static server_incarnation decode(std::string_view bytes);
+};
+
+/// Asks whether a shard's ask server is there, and which incarnation it is.
+struct ask_server_probe {
+  static constexpr auto kind = message_kind::probe_ask_server;
+  using response = server_incarnation;
+
+  static std::string encode() { return {}; }
+  static ask_server_probe decode(std::string_view /*bytes*/) { return {}; }
 };
 
 /// What an ask says about its chain.

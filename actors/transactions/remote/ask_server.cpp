@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "actors/network/incoming.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/process/mutex.hpp"
@@ -73,7 +74,7 @@ class waiting_replies {
     for (auto& [to, m] : all) {
       m.next_sequence = shared_.journal.durable();
       for (auto& item : m.items) item.server = incarnation_;
-      shared_.send_to_shard({shared_.settings.place.shard, to, ask_message::to_client, {}, m.encode()});
+      shared_.network.send(to, to_ask_client{std::move(m)});
     }
   }
 
@@ -92,23 +93,24 @@ class ask_server : public base_actor {
 
   caf::behavior make_behavior() override {
     inquire_later();
-    return handle([this](const message_batch& b) { receive(b); }, [this](const ask_reply_ptr& r) { on_reply(*r); },
-                  [this](await_commit) {
-                    is_barrier_due_ = false;
-                    shared_.journal.append({.on_durable = {std::bind_front(&waiting_replies::send_durable, replies_, next_barrier_++)}});
-                    replies_->send(early_replies_);
-                    early_replies_.clear();
-                  },
-                  [this](votes_have_come) { replies_->send_durable(); }, [this](const chain_waits& m) { inquire({m.which}); },
-                  [this](inquire_now) {
-                    will_inquire_ = false;
-                    auto all = shared_.transactions.joined_chains();
-                    if (!all.empty()) inquire_later();
-                    std::erase_if(
-                        all, [&](const chain_ptr& c) { return shared_.time.steady_ms() - c->since_ms < chain::inquire_every.count(); });
-                    for (const auto& c : all) shared_.transactions.note_inquiry(*c, shared_.is_shard_restarting(c->id.shard));
-                    inquire(all);
-                  });
+    return handle(
+        [this](const incoming<to_ask_server>& m) { receive(m.from, m.what.content); }, [this](const ask_reply_ptr& r) { on_reply(*r); },
+        [this](await_commit) {
+          is_barrier_due_ = false;
+          shared_.journal.append({.on_durable = {std::bind_front(&waiting_replies::send_durable, replies_, next_barrier_++)}});
+          replies_->send(early_replies_);
+          early_replies_.clear();
+        },
+        [this](votes_have_come) { replies_->send_durable(); }, [this](const chain_waits& m) { inquire({m.which}); },
+        [this](const incoming<ask_server_probe>& probe) { probe.respond({replies_->incarnation()}); },
+        [this](inquire_now) {
+          will_inquire_ = false;
+          auto all = shared_.transactions.joined_chains();
+          if (!all.empty()) inquire_later();
+          std::erase_if(all, [&](const chain_ptr& c) { return shared_.time.steady_ms() - c->since_ms < chain::inquire_every.count(); });
+          for (const auto& c : all) shared_.transactions.note_inquiry(*c, shared_.network.is_restarting(c->id.shard));
+          inquire(all);
+        });
   }
 
   const char* name() const override { return "crema.ask_server"; }
@@ -123,22 +125,20 @@ class ask_server : public base_actor {
     ended_span span;
   };
 
-  void receive(const message_batch& b) try {
-    const auto m = ask_message::decode(b.messages);
+  void receive(shard_id from, const ask_message& m) try {
     shared_.journal.advance_to(m.next_sequence);
     items_by_shard at_once;
     for (const auto& item : m.items) {
-      if (item.is == kind::ask) take_ask(b.from, item, at_once);
-      if (item.is == kind::probe) at_once[b.from].items.push_back(item);
+      if (item.is == kind::ask) take_ask(from, item, at_once);
       if (item.is == kind::abort) shared_.transactions.carry_out(item.chain, std::nullopt);
       if (item.is == kind::commit) commit(item);
       if (item.is == kind::undecided) shared_.transactions.note_undecided(item.chain);
-      if (item.is == kind::search) shared_.transactions.continue_search(item.chain, decode_probe(item.body), b.from);
+      if (item.is == kind::search) shared_.transactions.continue_search(item.chain, decode_probe(item.body), from);
       if (item.is == kind::victim) shared_.transactions.abort_victim(item.chain);
     }
     replies_->send(at_once);
   } catch (const decode_error& e) {
-    telemetry::log(telemetry::level::error, "cannot read asks from another shard", {{"shard", std::to_string(b.from)}, {"why", e.what()}});
+    telemetry::log(telemetry::level::error, "cannot read asks from another shard", {{"shard", std::to_string(from)}, {"why", e.what()}});
   }
 
   // An ask is carried out once at most. One at or below the mark, or for another incarnation, may have been taken before.

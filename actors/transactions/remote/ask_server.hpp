@@ -6,14 +6,13 @@
 // be repeated: its chain is gone after the first time, and the confirmation waits for a commit in either case.
 #pragma once
 
-#include <functional>
 #include <vector>
 
 #include "actors/dispatch/message_dispatcher.hpp"
 #include "actors/dispatch/span_recorder.hpp"
 #include "actors/execution/base_actor.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "actors/network/message_batch.hpp"
+#include "actors/network/requests/request_endpoint.hpp"
 #include "actors/transactions/transaction_manager.hpp"
 
 namespace crema::actors {
@@ -27,8 +26,7 @@ struct ask_server_dependencies : shard_dependencies {
   transaction_manager& transactions;
   span_recorder& spans;
   actors::directory& directory;
-  const std::function<void(const message_batch&)>& send_to_shard;
-  const std::function<bool(shard_id)>& is_shard_restarting;
+  request_endpoint& network;
 };
 
 /// `parent` monitors it.
