@@ -1,5 +1,5 @@
 // A cluster node's threads, clock, randomness and sockets. All cluster control code gets them from here, so the simulation runs that code
-// unchanged (ADR 104). Implementations: member/system_environment.cpp, and testkit/sim/cluster/process.cpp.
+// unchanged (ADR 104). Implementations: node/system_environment.cpp, and testkit/sim/cluster/process.cpp.
 #pragma once
 
 #include <chrono>

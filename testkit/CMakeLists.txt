@@ -1,6 +1,6 @@
 # The test kit. `testkit` is all of it; `testkit_rules` is what a test of pure rules needs.
 crema_library(testkit/rules LINKS core SELDOM)
-crema_library(testkit LINKS testkit_rules actors app_client http storage cluster_member config PRIVATE_LINKS xxhash::xxhash
+crema_library(testkit LINKS testkit_rules actors app_client http storage cluster_node config PRIVATE_LINKS xxhash::xxhash
               APART local_shards sim/cluster/ sim/sites/)
 
 # The faulty disk is compiled separately, for storage tests. Linked as objects, its file calls override the C library's.

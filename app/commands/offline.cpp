@@ -12,7 +12,7 @@
 #include "app/commands/served_system.hpp"
 #include "app/commands/shard_sources.hpp"
 #include "app/module/module_list.hpp"
-#include "cluster/member/member.hpp"
+#include "cluster/node/node_storage.hpp"
 #include "cluster/transport/development_certificates.hpp"
 #include "config/settings.hpp"
 #include "config/text_formats.hpp"

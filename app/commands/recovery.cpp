@@ -10,7 +10,7 @@
 #include "actors/execution/clock.hpp"
 #include "app/commands/shard_sources.hpp"
 #include "cluster/host/members/membership.hpp"
-#include "cluster/member/member.hpp"
+#include "cluster/node/node_storage.hpp"
 #include "config/settings.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/process/process.hpp"

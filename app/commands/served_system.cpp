@@ -13,8 +13,9 @@
 #include <crema/declaration.hpp>
 #include "actors/execution/actor_threads.hpp"
 #include "app/commands/recovery.hpp"
-#include "cluster/member/member.hpp"
-#include "cluster/member/system_environment.hpp"
+#include "cluster/node/node_storage.hpp"
+#include "cluster/node/shard_shares.hpp"
+#include "cluster/node/system_environment.hpp"
 #include "config/shared_settings.hpp"
 #include "config/text_formats.hpp"
 #include "core/base/process/process.hpp"
@@ -293,22 +294,22 @@ void verify_suspect_state(const system_declaration& system, const std::function<
   storage::check_integrity(state, system, {progress, process::available_cores()});
 }
 
-std::unique_ptr<cluster::member> deploy(served_system& s, const std::string& system_prefix, bool must_exist,
-                                        const shared_dependencies& shared) {
+std::unique_ptr<cluster::node> deploy(served_system& s, const std::string& system_prefix, bool must_exist,
+                                      const shared_dependencies& shared) {
   const auto& settings = s.settings;
-  cluster::member_dependencies p;
+  cluster::node_dependencies p;
   p.directory = directory_of(settings, system_prefix, must_exist);
   p.cluster = settings.cluster;
   p.store = store_options_of(settings, s.system, must_exist, shared);
   p.runtime = runtime_settings_of(settings);
-  p.node.system = &s.system;
-  p.node.time = &shared.time;
-  p.node.metrics = &s.metrics;
-  p.node.traces = &s.traces;
-  p.node.sink = s.adapters.sink;
-  p.node.transport = s.services;
-  p.node.kill_process = kill_this_process;
-  p.node.on_failure = [&s, fail = failure_handler(s.system, shared)](const std::string& why) {
+  p.shard.system = &s.system;
+  p.shard.time = &shared.time;
+  p.shard.metrics = &s.metrics;
+  p.shard.traces = &s.traces;
+  p.shard.sink = s.adapters.sink;
+  p.shard.transport = s.services;
+  p.shard.kill_process = kill_this_process;
+  p.shard.on_failure = [&s, fail = failure_handler(s.system, shared)](const std::string& why) {
     if (!s.actors_start.note_failure(why)) fail(why);
   };
   p.start_actors = [&s](auto state, auto parts, const auto& runtime) {
@@ -316,9 +317,9 @@ std::unique_ptr<cluster::member> deploy(served_system& s, const std::string& sys
     s.actors_start.note_start();
     return started;
   };
-  p.node.threads = std::make_shared<actors::actor_threads>(s.system, p.runtime.threads, p.cluster.shards);
+  p.shard.threads = std::make_shared<actors::actor_threads>(s.system, p.runtime.threads, p.cluster.shards);
   // During a sync, the journal's thread could serve other shards and peers. Without any, it syncs by itself, which saves two wake-ups.
-  const auto& journals = p.node.threads->journals;
+  const auto& journals = p.shard.threads->journals;
   p.env = cluster::make_system_environment(journals, p.cluster.is_standalone() && p.cluster.shards == 1 ? journals : nullptr);
   p.version = CREMA_VERSION;
   p.make_copy = s.adapters.make_copy;
@@ -328,9 +329,9 @@ std::unique_ptr<cluster::member> deploy(served_system& s, const std::string& sys
   p.verify_suspect_state = std::bind_front(verify_suspect_state, std::cref(s.system), shared.is_cancelled);
   p.declaration = storage::declaration_digest(s.system);
   p.restart_time_limit = std::chrono::milliseconds(s.settings.http.request_time_limit_ms);
-  auto member = cluster::make_member(p);
+  auto node = std::make_unique<cluster::node>(p);
   if (!p.cluster.is_standalone()) cluster::remember_shared_settings(p.directory, p.cluster.peer_connections);
-  return member;
+  return node;
 }
 
 }  // namespace

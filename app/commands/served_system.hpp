@@ -20,7 +20,7 @@
 #include "app/commands/start_watch.hpp"
 #include "app/module/module_list.hpp"
 #include "app/outbound/service_client.hpp"
-#include "cluster/member/member.hpp"
+#include "cluster/node/node.hpp"
 #include "config/settings.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/base/telemetry/time_series.hpp"
@@ -58,7 +58,7 @@ struct served_system {
   telemetry::time_series recent_metrics;
   start_watch actors_start;
   std::unique_ptr<automatic_restore> restore;          ///< may be absent
-  std::unique_ptr<cluster::member> runs;               ///< it uses the members above, and ends before them
+  std::unique_ptr<cluster::node> runs;                 ///< it uses the members above, and ends before them
   std::unique_ptr<offsite::continuous_backup> backup;  ///< of `runs`; may be absent
   std::optional<offsite::single_backups> single_backups;
 };

@@ -24,7 +24,7 @@ struct host_settings {
   std::string listen;                               ///< the address for peer connections
   std::vector<std::string> join;                    ///< addresses of the cluster's nodes; needed for bootstrap
   std::chrono::milliseconds remove_after{0};        ///< remove a node that is silent this long; 0: never
-  std::chrono::milliseconds restart_time_limit{0};  ///< as in member_dependencies
+  std::chrono::milliseconds restart_time_limit{0};  ///< as in node_dependencies
   bool leaves_on_stop = false;                      ///< unless `join` lists this node
   replica_placement placement;
   std::string microservice;        ///< as in node_row

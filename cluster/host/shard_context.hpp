@@ -12,7 +12,7 @@
 
 #include "cluster/fitness/fitness_monitor.hpp"
 #include "cluster/host/members/peer_table.hpp"
-#include "cluster/host/replica_slot.hpp"
+#include "cluster/host/replication/replica_slot.hpp"
 #include "cluster/host/shard_input.hpp"
 #include "cluster/host/shard_status.hpp"
 

@@ -24,7 +24,7 @@
 
 #include "cluster/environment.hpp"
 #include "cluster/facade/cluster_facade.hpp"
-#include "cluster/host/actor_runner.hpp"
+#include "cluster/host/leadership/actor_runner.hpp"
 #include "cluster/host/shard_machine.hpp"
 #include "core/base/process/lifetime_guard.hpp"
 #include "core/base/process/mutex.hpp"

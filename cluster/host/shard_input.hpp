@@ -10,8 +10,8 @@
 
 #include "cluster/facade/cluster_facade.hpp"
 #include "cluster/host/host_requests.hpp"
-#include "cluster/host/linearizable_reads.hpp"
 #include "cluster/host/members/membership.hpp"
+#include "cluster/host/reads/linearizable_reads.hpp"
 
 namespace crema::cluster {
 

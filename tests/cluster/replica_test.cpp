@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
-#include "cluster/member/member.hpp"
+#include "cluster/node/node_storage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/disk/scratch_disk.hpp"

@@ -19,8 +19,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/member/member.hpp"
-#include "cluster/member/system_environment.hpp"
+#include "cluster/node/node.hpp"
+#include "cluster/node/node_storage.hpp"
+#include "cluster/node/system_environment.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"

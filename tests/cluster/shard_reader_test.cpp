@@ -6,7 +6,7 @@
 #include <chrono>
 #include <future>
 
-#include "cluster/member/system_environment.hpp"
+#include "cluster/node/system_environment.hpp"
 #include "core/base/process/wake_batch.hpp"
 #include "core/encoding/codec.hpp"
 #include "storage/kv/logged/logged_store.hpp"

@@ -8,8 +8,8 @@
 #include "actors/execution/actor_threads.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
-#include "cluster/member/member.hpp"
-#include "cluster/member/system_environment.hpp"
+#include "cluster/node/node.hpp"
+#include "cluster/node/system_environment.hpp"
 #include "core/queries/health_report.hpp"
 #include "tests/cluster/small_store.hpp"
 #include "tests/cluster/transport/connected_node.hpp"
@@ -26,7 +26,7 @@ class silent_sink final : public notification_sink {
 struct running_node {
   running_node(const system_declaration& system, std::size_t index, const std::vector<std::string>& join, const std::filesystem::path& root)
       : threads(std::make_shared<actors::actor_threads>(system, 2, 2)) {
-    member_dependencies p;
+    node_dependencies p;
     p.env = env;
     p.cluster = {.node = "n" + std::to_string(index + 1), .shards = 2, .replicas = 3, .join = join, .peer_connections = in_plain_text()};
     p.cluster.peer_connections.listen = join[index];
@@ -34,10 +34,10 @@ struct running_node {
     p.store = testing::small_store();
     p.store.filter_bytes = p.store.log.flush_bytes = p.store.log.log.segment_bytes = 1U << 16U;
     p.runtime.partitions = 1;
-    p.node = {.system = &system, .time = &time, .metrics = &metrics, .traces = &traces, .sink = std::make_shared<silent_sink>()};
-    p.node.on_failure = [](const std::string& why) { FAIL(why); };
-    p.node.threads = threads;
-    runs = make_member(p);
+    p.shard = {.system = &system, .time = &time, .metrics = &metrics, .traces = &traces, .sink = std::make_shared<silent_sink>()};
+    p.shard.on_failure = [](const std::string& why) { FAIL(why); };
+    p.shard.threads = threads;
+    runs = std::make_unique<node>(p);
     runs->start();
   }
 
@@ -46,7 +46,7 @@ struct running_node {
   actors::system_clock time;
   telemetry::metrics metrics;
   telemetry::trace_ring traces{telemetry::trace_settings{}};
-  std::unique_ptr<member> runs;
+  std::unique_ptr<node> runs;
 };
 
 // A sanitizer on a busy machine takes long.

@@ -161,7 +161,7 @@ class backup_check {
     simulated_cluster::plan p{system_, {}, random_.below(simulated_cluster::never), 3, shards_};
     for (const auto& setting : system_->settings) p.actors.system[setting.name] = setting.default_value;
     p.actors.partitions = 1;
-    p.before_start = [this](machine& m, cluster::member_dependencies& parts) {
+    p.before_start = [this](machine& m, cluster::node_dependencies& parts) {
       auto& backup = *(backups_[m.index] = std::make_unique<node_backup>());
       while (backup.commits.size() < shards_) backup.commits.push_back(std::make_shared<storage::commit_buffer>(1U << 20U));
       backup.compared.resize(shards_);

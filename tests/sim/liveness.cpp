@@ -37,7 +37,7 @@ simulated_cluster::plan cafeteria_on(const cluster_shape& shape, std::uint64_t s
       std::make_shared<const system_declaration>(workload_of("cafeteria").declare()), {}, seed, shape.nodes, shape.shards, shape.replicas};
   for (const auto& setting : p.system->settings) p.actors.system[setting.name] = setting.default_value;
   p.actors.partitions = 1;
-  p.before_start = [](const auto&, cluster::member_dependencies& parts) {
+  p.before_start = [](const auto&, cluster::node_dependencies& parts) {
     parts.store.log.flush_bytes = parts.store.log.log.segment_bytes = 1U << 18U;
     parts.store.log.memory_bytes_max = 1U << 22U;
     parts.store.log.log.kept_bytes = 1U << 26U;  // as on a real node, the log covers a short absence

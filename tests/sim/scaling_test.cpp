@@ -100,10 +100,10 @@ class shop {
     p.actors.partitions = 1;
     p.shards = total_shards(*p.system, 2);
     p.microservices = {"office", "order", "", added};
-    p.before_start = [this](simulated_cluster::machine&, cluster::member_dependencies& parts) {
+    p.before_start = [this](simulated_cluster::machine&, cluster::node_dependencies& parts) {
       parts.cluster.remove_after = std::chrono::hours(1);
       if (parts.cluster.microservice != "gift") return;
-      parts.node.system = with_gifts_.get();
+      parts.shard.system = with_gifts_.get();
       parts.declaration = storage::declaration_digest(*with_gifts_);
     };
     return p;

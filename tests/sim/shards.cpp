@@ -416,7 +416,7 @@ class replicated_shards final : public shard_site {
   }
 
   // The first node bootstraps a cluster from restored data, as described in docs/cluster.md.
-  void before_start(simulated_cluster::machine& m, cluster::member_dependencies& p) {
+  void before_start(simulated_cluster::machine& m, cluster::node_dependencies& p) {
     if (!restored_.empty()) p.cluster.join.clear();
     for (shard_id shard = 0; const auto& data : std::exchange(restored_, {})) copy_rows(*data, *open_shard(p.directory, shard++));
     p.start_actors = [this, &m, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts, const auto& settings) {

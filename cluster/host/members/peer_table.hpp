@@ -11,7 +11,7 @@
 
 #include "cluster/environment.hpp"
 #include "cluster/host/host_settings.hpp"
-#include "cluster/host/routed_transport.hpp"
+#include "cluster/host/replication/routed_transport.hpp"
 
 namespace crema::cluster {
 

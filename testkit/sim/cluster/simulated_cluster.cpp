@@ -96,8 +96,8 @@ storage::node_store_options simulated_cluster::store_options() {
   return o;
 }
 
-cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
-  cluster::member_dependencies p;
+cluster::node_dependencies simulated_cluster::parts_of(machine& m) {
+  cluster::node_dependencies p;
   p.env = m.life;
   if (!plan_.is_standalone) p.cluster.node = m.name;
   p.cluster.shards = plan_.shards;
@@ -111,12 +111,12 @@ cluster::member_dependencies simulated_cluster::parts_of(machine& m) {
   p.store = store_options();
   p.runtime = plan_.actors;
   p.declaration = declaration_;
-  p.node.system = plan_.system.get();
-  p.node.time = &m.clock();
-  p.node.metrics = m.metrics.get();
-  p.node.traces = m.traces.get();
-  p.node.sink = sinks_.front();
-  p.node.on_failure = [&m](const std::string& why) { m.failure = why; };
+  p.shard.system = plan_.system.get();
+  p.shard.time = &m.clock();
+  p.shard.metrics = m.metrics.get();
+  p.shard.traces = m.traces.get();
+  p.shard.sink = sinks_.front();
+  p.shard.on_failure = [&m](const std::string& why) { m.failure = why; };
   p.start_actors = std::bind_front(&simulated_cluster::start_actors, this, std::ref(m));
   if (plan_.before_start) plan_.before_start(m, p);
   return p;
@@ -130,7 +130,7 @@ void simulated_cluster::start(machine& m) {
   m.metrics = std::make_unique<telemetry::metrics>();
   m.traces = std::make_unique<telemetry::trace_ring>(m.seats.front().actors.trace_settings);
   try {
-    m.member = cluster::make_member(parts_of(m));
+    m.member = std::make_unique<cluster::node>(parts_of(m));
     m.member->start();
     m.http = std::make_unique<transport>(m.member->facade(), m.clock(), random_.below(never), plan_.webhooks, plan_.server);
     if (!plan_.microservices.empty()) m.http->run_blocking = [&m](std::function<void()> work) { m.life->start_task(std::move(work)); };

@@ -1,4 +1,4 @@
-// A cluster in virtual time. Each node is what `crema serve` runs (cluster::make_member), on a disk that can fail. Only threads, clocks and
+// A cluster in virtual time. Each node is what `crema serve` runs (cluster::node), on a disk that can fail. Only threads, clocks and
 // sockets are simulated: process.hpp and network.hpp.
 //
 // All disks lose their power together; a killed node's writes stay in the page cache. Only one cluster may exist at a time.
@@ -9,7 +9,8 @@
 #include <memory>
 #include <string>
 
-#include "cluster/member/member.hpp"
+#include "cluster/node/node.hpp"
+#include "cluster/node/node_storage.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "testkit/sim/cluster/process.hpp"
@@ -44,7 +45,7 @@ class simulated_cluster {
     std::shared_ptr<process> life;
     std::unique_ptr<telemetry::metrics> metrics;
     std::unique_ptr<telemetry::trace_ring> traces;
-    std::unique_ptr<cluster::member> member;
+    std::unique_ptr<cluster::node> member;
     std::unique_ptr<transport> http;
     std::shared_future<void> stopping;
 
@@ -63,7 +64,7 @@ class simulated_cluster {
     std::chrono::milliseconds actors_moment = moment;  ///< a smaller value fits more cluster events into one request
     http::webhook_dependencies webhooks = {};
     http::server_settings server = {};
-    std::function<void(machine&, cluster::member_dependencies&)> before_start = {};
+    std::function<void(machine&, cluster::node_dependencies&)> before_start = {};
     std::vector<std::string> microservices = {};  ///< by node, as in node_row; empty: the system is not split
     bool journals_linger = false;                 ///< deferrable steps wait as long as on a real node; else they commit at any time
     bool is_standalone = false;                   ///< its only node has no name and no peers
@@ -117,7 +118,7 @@ class simulated_cluster {
 
  private:
   void start(machine& m);
-  cluster::member_dependencies parts_of(machine& m);
+  cluster::node_dependencies parts_of(machine& m);
   cluster::started_actors start_actors(machine& m, std::shared_ptr<storage::store> state, actors::shard_environment parts,
                                        const actors::runtime_settings& settings);
   void end(machine& m);

@@ -161,8 +161,8 @@ class site_of_cluster final : public site {
   }
 
  private:
-  void before_start(simulated_cluster::machine& m, cluster::member_dependencies& p) {
-    p.node.transport = plan_.transport_of(m.seats.front().actors, 0);
+  void before_start(simulated_cluster::machine& m, cluster::node_dependencies& p) {
+    p.shard.transport = plan_.transport_of(m.seats.front().actors, 0);
     p.start_actors = [this, &m, start = p.start_actors](auto state, actors::shard_environment parts, const auto& settings) {
       if (const auto shard = settings.place.shard; shard > 0) parts.transport = plan_.transport_of(m.seats[shard].actors, shard);
       return start(std::move(state), std::move(parts), settings);

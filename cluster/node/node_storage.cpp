@@ -1,50 +1,19 @@
-#include "cluster/member/member.hpp"
+#include "cluster/node/node_storage.hpp"
 
 #include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <utility>
 
-#include "cluster/member/sharded_member.hpp"
+#include "cluster/node/shard_shares.hpp"
 #include "cluster/transport/settings_comparison.hpp"
 #include "core/base/process/process.hpp"
-#include "core/declaration/microservices.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/maintenance/mend_copy.hpp"
 #include "storage/tables/format.hpp"
 
 namespace crema::cluster {
-
-std::uint64_t share_of(std::uint64_t whole, std::uint64_t parts, std::uint64_t least) noexcept {
-  return std::max(whole / parts, std::min(whole, least));
-}
-
-replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id spare) {
-  constexpr std::uint32_t all_admitted = 64;  // the limit of cluster.replicas. 0 would give a replica to each node
-  if (system.microservices.empty()) return {shard.shard, replicas};
-  const auto owner = microservice_of(system, shard);
-  const bool is_spare = shard.shard + spare * shards_per_microservice(system, shard.shards) >= shard.shards;
-  if (!owner) return {shard.shard, all_admitted, {}, true, is_spare};
-  return {shard.shard, replicas == 0 ? all_admitted : replicas, system.contexts[system.microservices[*owner].front()].stored_name, false,
-          is_spare};
-}
-
-started_actors start_actor_threads(std::shared_ptr<storage::store> state, actors::shard_environment parts,
-                                   const actors::runtime_settings& settings) {
-  struct node_with_store {
-    const std::shared_ptr<storage::store> store;
-    std::optional<actors::shard> node;
-    explicit node_with_store(std::shared_ptr<storage::store> s) : store(std::move(s)) {}
-  };
-  parts.store = state.get();
-  const auto both = std::make_shared<node_with_store>(std::move(state));
-  const std::shared_ptr<actors::shard> node(both, &both->node.emplace(std::move(parts), settings));
-  node->start();
-  return {node, [node] { node->stop(); }};
-}
-
-std::unique_ptr<member> make_member(const member_dependencies& p) { return std::make_unique<sharded_member>(p); }
 
 void remember_shared_settings(const std::filesystem::path& directory, const transport_settings& settings) {
   const auto file = directory / "shared-settings";  // FROZEN: docs/formats/README.md
@@ -58,19 +27,6 @@ void remember_shared_settings(const std::filesystem::path& directory, const tran
       throw std::invalid_argument(file.string() + " is damaged; check the node's settings, and remove the file");
     }
   storage::replace_file(file, now);
-}
-
-storage::node_store_options share_of_shard(storage::node_store_options store, std::uint64_t replicas, std::uint64_t led) {
-  for (auto* const bytes : {&store.log.flush_bytes, &store.state.preallocate_bytes}) *bytes = share_of(*bytes, replicas);
-  store.log.memory_bytes_max = share_of(store.log.memory_bytes_max, replicas, 16U << 20U);
-  store.filter_bytes = share_of(store.filter_bytes, led, 64U << 10U);
-  return store;
-}
-
-actors::runtime_settings share_of_shard(actors::runtime_settings runtime, std::uint64_t led) {
-  runtime.scrub_bytes_per_s = share_of(runtime.scrub_bytes_per_s, led, 1);
-  runtime.cached_max = share_of(runtime.cached_max, led, 4096);
-  return runtime;
 }
 
 storage::node_store_options with_shared_parts(storage::node_store_options store, const std::filesystem::path& directory, environment& env) {

@@ -1,4 +1,4 @@
-#include "cluster/host/actor_runner.hpp"
+#include "cluster/host/leadership/actor_runner.hpp"
 
 #include "core/base/telemetry/log.hpp"
 

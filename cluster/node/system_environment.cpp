@@ -1,4 +1,4 @@
-#include "cluster/member/system_environment.hpp"
+#include "cluster/node/system_environment.hpp"
 
 #include <algorithm>
 #include <ctime>

@@ -11,7 +11,7 @@
 
 #include "cluster/environment.hpp"
 #include "cluster/host/host_settings.hpp"
-#include "cluster/host/read_access.hpp"
+#include "cluster/host/reads/read_access.hpp"
 
 namespace crema::cluster {
 

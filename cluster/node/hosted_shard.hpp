@@ -4,32 +4,38 @@
 #include <span>
 
 #include "actors/stored_feed.hpp"
-#include "cluster/member/faulty_machine.hpp"
-#include "cluster/member/member.hpp"
+#include "cluster/host/shard_host.hpp"
+#include "cluster/node/faulty_machine.hpp"
+#include "cluster/node/node_dependencies.hpp"
 #include "core/base/process/mutex.hpp"
 
 namespace crema::cluster {
 
+class node;
+
+/// Which nodes have a replica of the shard. `replicas`: as in node_settings.
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id spare = 0);
+
 /// Opens the peer transport of a node in the named cluster.
-transport_factory transport_factory_of(const member_dependencies& p, const std::string& cluster);
+transport_factory transport_factory_of(const node_dependencies& p, const std::string& cluster);
 
 /// One shard on this node: its host, its facade and, while the node leads it, its actors. Thread-safe.
-class shard_member final {
+class hosted_shard final {
  public:
-  struct parts : member_dependencies {
+  struct parts : node_dependencies {
     transport_factory connect;
     timestamp started_at = {};  ///< the same for all shards
     std::shared_ptr<faulty_machine> machine = {};
     std::shared_ptr<fitness_monitor> fitness = {};
     std::uint64_t shards_led = 1;                                  ///< by each node, about
-    member* whole = nullptr;                                       ///< that has all shards
+    node* whole = nullptr;                                         ///< that has all shards
     std::function<std::optional<std::string>()> old_numbers = {};  ///< storage::shard_map::list_old(); nothing: not known yet
 
     /// Makes what all shards of a node share.
-    static parts of_node(const member_dependencies& p, transport_factory connect);
+    static parts of_node(const node_dependencies& p, transport_factory connect);
   };
-  explicit shard_member(parts p);
-  ~shard_member() { stop(); }
+  explicit hosted_shard(parts p);
+  ~hosted_shard() { stop(); }
 
   shard_facade& facade() noexcept { return facade_; }
   shard_host& host() noexcept { return host_; }
@@ -44,7 +50,7 @@ class shard_member final {
   shard_reader& reader() noexcept { return *reader_; }
 
  private:
-  member& whole() noexcept { return *parts_.whole; }
+  node& whole() noexcept { return *parts_.whole; }
   std::string node_name() const { return parts_.cluster.is_standalone() ? standalone_node_name : parts_.cluster.node; }
   host_dependencies host_dependencies_of();
   void prepare_for_total_loss(host_settings& h, std::span<const std::uint16_t> contexts);

@@ -1,10 +1,12 @@
-#include "cluster/member/sharded_member.hpp"
+#include "cluster/node/node.hpp"
 
 #include <algorithm>
 #include <stdexcept>
 #include <string>
 #include <utility>
 
+#include "cluster/node/node_storage.hpp"
+#include "cluster/node/shard_shares.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/kv/directory/marker_file.hpp"
@@ -35,20 +37,20 @@ std::string cluster_name_of(const node_settings& c, const system_declaration& sy
 // Divides a size down to its lower bound, for a shared shard, which has little data.
 constexpr std::uint64_t no_share = ~std::uint64_t{0};
 
-bool is_gateway(const member_dependencies& p) { return !p.node.system->microservices.empty() && p.cluster.microservice.empty(); }
+bool is_gateway(const node_dependencies& p) { return !p.shard.system->microservices.empty() && p.cluster.microservice.empty(); }
 
 std::filesystem::path created(std::filesystem::path directory) {
   storage::make_private_directories(directory);
   return directory;
 }
 
-member_dependencies with_small_log(member_dependencies p) {
+node_dependencies with_small_log(node_dependencies p) {
   p.store.log.log.segment_bytes = share_of(p.store.log.log.segment_bytes, no_share, 1U << 20U);
   return p;
 }
 
 // Shards that were closed need no log.
-void discard_if_damaged_and_unneeded(storage::shared_log& log, const member_dependencies& p) try {
+void discard_if_damaged_and_unneeded(storage::shared_log& log, const node_dependencies& p) try {
   (void)log.resume({}, 0);
 } catch (const storage::storage_error& e) {
   if (e.code() != storage::storage_errc::corrupt) throw;
@@ -61,22 +63,22 @@ void discard_if_damaged_and_unneeded(storage::shared_log& log, const member_depe
 
 }  // namespace
 
-sharded_member::sharded_member(const member_dependencies& p)
+node::node(const node_dependencies& p)
     : env_(p.env),
       directory_(p.directory),
       lock_(created(directory_)),
-      requests_({p.cluster.is_standalone() ? standalone_node_name : p.cluster.node, p.cluster.shards, *p.node.time, env_->random()}),
+      requests_({p.cluster.is_standalone() ? standalone_node_name : p.cluster.node, p.cluster.shards, *p.shard.time, env_->random()}),
       intents_([this] { return env_->now(); }, std::bind_front(&environment::make_loop, env_, loop_kind::replica)),
       levelling_(env_, requests_),
       joining_(env_->make_loop(loop_kind::waiting, [this] { return step_joining(); })) {
-  const auto& system = *p.node.system;
+  const auto& system = *p.shard.system;
   const auto shards = p.cluster.shards;
   const auto name = cluster_name_of(p.cluster, system);
   const auto peer_connections = std::make_shared<shared_transport>(transport_factory_of(p, name), shards);
   shard_map_ =
       std::make_unique<storage::shard_map>([this](shard_id s) -> const storage::store& { return shards_[s].reader(); }, shards, system);
-  const auto now = p.node.time->wall();
-  const auto of_node = shard_member::parts::of_node(is_gateway(p) ? with_small_log(p) : p, {});
+  const auto now = p.shard.time->wall();
+  const auto of_node = hosted_shard::parts::of_node(is_gateway(p) ? with_small_log(p) : p, {});
   log_ = of_node.store.log.node_log;
   discard_if_damaged_and_unneeded(*log_, p);
   const auto of_each_node = [nodes = expected_nodes(p.cluster)](std::uint64_t all) { return (all + nodes - 1) / nodes; };
@@ -87,42 +89,41 @@ sharded_member::sharded_member(const member_dependencies& p)
                                                        : of_each_node(std::uint64_t{shards} * p.cluster.replicas);
   const auto busy_slots = is_split ? std::make_shared<actors::node_slots>(system.contexts.size()) : nullptr;
   for (shard_id shard = 0; shard < shards; ++shard) {
-    auto of_shard = of_node;
-    of_shard.node.busy_slots = busy_slots;
-    of_shard.whole = this;
-    of_shard.connect = std::bind_front(&shared_transport::open, peer_connections, shard);
-    of_shard.started_at = now;
-    of_shard.cluster.name = name;
-    of_shard.directory = p.directory / storage::name_of_shard(shard);
-    of_shard.shards_led = shards_led;
-    of_shard.runtime = share_of_shard(of_node.runtime, of_shard.shards_led);
-    of_shard.runtime.place = {shard, shards};
-    of_shard.store = share_of_shard(of_node.store, replicas_here, of_shard.shards_led);
+    auto parts = of_node;
+    parts.shard.busy_slots = busy_slots;
+    parts.whole = this;
+    parts.connect = std::bind_front(&shared_transport::open, peer_connections, shard);
+    parts.started_at = now;
+    parts.cluster.name = name;
+    parts.directory = p.directory / storage::name_of_shard(shard);
+    parts.shards_led = shards_led;
+    parts.runtime = share_of_shard(of_node.runtime, parts.shards_led);
+    parts.runtime.place = {shard, shards};
+    parts.store = share_of_shard(of_node.store, replicas_here, parts.shards_led);
     if (is_shared_shard(system, {shard, shards})) {
-      of_shard.store = share_of_shard(of_node.store, no_share, 1);
-      of_shard.store.filter_bytes = 0;
+      parts.store = share_of_shard(of_node.store, no_share, 1);
+      parts.store.filter_bytes = 0;
     } else if (!placement_of(system, {shard, shards}, p.cluster.replicas).admits({.address = {}, .microservice = p.cluster.microservice})) {
-      of_shard.store.state.preallocate_bytes = 0;
+      parts.store.state.preallocate_bytes = 0;
     }
-    of_shard.store.log.new_log_id = env_->random();
+    parts.store.log.new_log_id = env_->random();
     if (shards > 1) {
-      of_shard.node.metrics = &metrics_.emplace_back(*p.node.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
-      of_shard.node.shard_map = shard_map_.get();
+      parts.shard.metrics = &metrics_.emplace_back(*p.shard.metrics, telemetry::labels{{"shard", std::to_string(shard)}});
+      parts.shard.shard_map = shard_map_.get();
     }
-    of_shard.node.requests = &requests_;
-    of_shard.node.name = p.cluster.node;
-    if (p.make_copy) of_shard.node.copy = p.make_copy({shard, shards});
-    of_shard.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto parts,
-                                                                    const auto& settings) {
+    parts.shard.requests = &requests_;
+    parts.shard.name = p.cluster.node;
+    if (p.make_copy) parts.shard.copy = p.make_copy({shard, shards});
+    parts.start_actors = [this, &system, start = p.start_actors](std::shared_ptr<storage::store> state, auto given, const auto& settings) {
       if (!shard_map_->has_loaded())
         load_shard_map(storage::shard_map::list_old(*state->read(), system));  // or an actor would wait for other shards
-      return start(std::move(state), std::move(parts), settings);
+      return start(std::move(state), std::move(given), settings);
     };
-    of_shard.old_numbers = [this] {
+    parts.old_numbers = [this] {
       const lock_guard lock(mutex_);
       return old_numbers_;
     };
-    auto& added = shards_.emplace_back(std::move(of_shard));
+    auto& added = shards_.emplace_back(std::move(parts));
     levelling_.add(
         {added.facade(), std::bind_front(&shard_host::subscribe_passively, &added.host()), [&added] { return added.leading().here; }});
     intents_.add({added.facade(), std::bind_front(&shard_reader::fetch_open_entries, &added.reader())});
@@ -135,13 +136,13 @@ sharded_member::sharded_member(const member_dependencies& p)
   router_ = std::make_unique<shard_router>(std::move(facade));
 }
 
-std::vector<feed_source*> sharded_member::feeds() {
+std::vector<feed_source*> node::feeds() {
   std::vector<feed_source*> all;
   for (auto& s : shards_) all.push_back(&s.feed());
   return all;
 }
 
-void sharded_member::start() {
+void node::start() {
   log_->purge_unclaimed();
   if (storage::begin_empty_marker.exists(directory_)) storage::begin_empty_marker.remove(directory_);  // the shards have seen it
   for (auto& s : shards_) s.start();
@@ -150,7 +151,7 @@ void sharded_member::start() {
   joining_->wake();
 }
 
-void sharded_member::stop() {
+void node::stop() {
   levelling_.stop();
   intents_.stop();
   for (shard_id shard = 0; shard < shards_.size(); ++shard) host(shard).leave();
@@ -158,17 +159,17 @@ void sharded_member::stop() {
   joining_->stop();  // it may have waited for a shard
 }
 
-void sharded_member::cancel_backups() {
+void node::cancel_backups() {
   for (auto& s : shards_) s.cancel_backups();
 }
 
-void sharded_member::reload_certificates() {
+void node::reload_certificates() {
   for (auto& s : shards_) s.host().reload_certificates();
 }
 
 // After a start, the node is not ready before it does its part in every shard: a rolling restart relies on that. Only a shard that stays
 // without a leader, or a microservice that is down, is not waited for.
-instant sharded_member::step_joining() {
+instant node::step_joining() {
   constexpr std::chrono::milliseconds again_after_min{2}, again_after_max{50}, election_max{3000};
   std::vector<shard_id> serving;
   std::size_t down = 0;
@@ -196,7 +197,7 @@ instant sharded_member::step_joining() {
                      : now + std::clamp<instant::duration>(now.time_since_epoch() / 20, again_after_min, again_after_max);
 }
 
-void sharded_member::load_shard_map(const std::string& listed) {
+void node::load_shard_map(const std::string& listed) {
   const lock_guard lock(mutex_);
   if (!shard_map_->has_loaded()) shard_map_->learn(old_numbers_.emplace(listed));
 }

@@ -1,4 +1,4 @@
-#include "cluster/host/replica_slot.hpp"
+#include "cluster/host/replication/replica_slot.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,12 @@
-#include "cluster/member/shard_member.hpp"
+#include "cluster/node/hosted_shard.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "actors/reports/reports.hpp"
 #include "cluster/facade/forwarded.hpp"
+#include "cluster/node/node.hpp"
+#include "cluster/node/node_storage.hpp"
 #include "cluster/transport/null_transport.hpp"
 #include "core/declaration/microservices.hpp"
 #include "storage/filtered/filtered_store.hpp"
@@ -18,19 +20,29 @@
 
 namespace crema::cluster {
 
-transport_factory transport_factory_of(const member_dependencies& p, const std::string& cluster) {
-  if (p.cluster.is_standalone()) return [](const transport_events&) { return std::make_unique<null_transport>(); };
-  std::string fixed;
-  for (const auto& [name, text] : p.node.system->formats.settings) fixed += (fixed.empty() ? "" : " ") + name + "='" + text + "'";
-  return std::bind_front(&environment::connect, p.env, p.cluster.peer_connections,
-                         local_peer{cluster, p.node.system->name, p.cluster.node, p.directory / "arriving", fixed});
+replica_placement placement_of(const system_declaration& system, shard_position shard, std::uint32_t replicas, shard_id spare) {
+  constexpr std::uint32_t all_admitted = 64;  // the limit of cluster.replicas. 0 would give a replica to each node
+  if (system.microservices.empty()) return {shard.shard, replicas};
+  const auto owner = microservice_of(system, shard);
+  const bool is_spare = shard.shard + spare * shards_per_microservice(system, shard.shards) >= shard.shards;
+  if (!owner) return {shard.shard, all_admitted, {}, true, is_spare};
+  return {shard.shard, replicas == 0 ? all_admitted : replicas, system.contexts[system.microservices[*owner].front()].stored_name, false,
+          is_spare};
 }
 
-shard_member::parts shard_member::parts::of_node(const member_dependencies& p, transport_factory connect) {
+transport_factory transport_factory_of(const node_dependencies& p, const std::string& cluster) {
+  if (p.cluster.is_standalone()) return [](const transport_events&) { return std::make_unique<null_transport>(); };
+  std::string fixed;
+  for (const auto& [name, text] : p.shard.system->formats.settings) fixed += (fixed.empty() ? "" : " ") + name + "='" + text + "'";
+  return std::bind_front(&environment::connect, p.env, p.cluster.peer_connections,
+                         local_peer{cluster, p.shard.system->name, p.cluster.node, p.directory / "arriving", fixed});
+}
+
+hosted_shard::parts hosted_shard::parts::of_node(const node_dependencies& p, transport_factory connect) {
   parts made{p, std::move(connect)};
-  made.machine = std::make_shared<faulty_machine>(*p.node.time, *p.env, p.cluster.peer_connections.expiries.get());
-  if (p.runtime.faults_enabled) made.node.time = made.machine.get();
-  made.fitness = std::make_shared<fitness_monitor>(p.cluster, p.env, *made.node.time, *p.node.metrics);
+  made.machine = std::make_shared<faulty_machine>(*p.shard.time, *p.env, p.cluster.peer_connections.expiries.get());
+  if (p.runtime.faults_enabled) made.shard.time = made.machine.get();
+  made.fitness = std::make_shared<fitness_monitor>(p.cluster, p.env, *made.shard.time, *p.shard.metrics);
   made.store.log.log.run_sync = [machine = made.machine, fitness = made.fitness, run = p.store.log.log.run_sync](const auto& sync) {
     const auto delayed = [&] {
       machine->delay_sync();
@@ -42,48 +54,48 @@ shard_member::parts shard_member::parts::of_node(const member_dependencies& p, t
   return made;
 }
 
-shard_member::shard_member(parts p)
+hosted_shard::hosted_shard(parts p)
     : parts_(std::move(p)),
       host_(host_dependencies_of()),
       reader_(std::make_shared<shard_reader>(reader_dependencies_of())),
-      queries_(*parts_.node.system, *reader_, parts_.runtime),
-      feed_(*parts_.node.system, *reader_, [this] { return leading(); }),
+      queries_(*parts_.shard.system, *reader_, parts_.runtime),
+      feed_(*parts_.shard.system, *reader_, [this] { return leading(); }),
       copies_(*reader_,
               {std::bind_front(&environment::spawn, parts_.env), [this](const auto& t) { parts_.env->wait(t, environment::no_limit); }}),
       facade_(facade_dependencies_of()) {}
 
-void shard_member::start() {
+void hosted_shard::start() {
   // A follower parses commands, and may lead at any time.
-  storage::check_fixed_settings(*host_.state().read(), *parts_.node.system);
-  host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.node.metrics);
+  storage::check_fixed_settings(*host_.state().read(), *parts_.shard.system);
+  host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.shard.metrics);
 }
 
-void shard_member::stop() {
+void hosted_shard::stop() {
   copies_.end();
   host_.stop();
 }
 
-actors::stored_feed::leader shard_member::leading() const {
+actors::stored_feed::leader hosted_shard::leading() const {
   const lock_guard lock(leading_mutex_);
   return {leading_.lock(), leads_begun_};
 }
 
-bool shard_member::is_confirmed_leader() const {
+bool hosted_shard::is_confirmed_leader() const {
   const auto here = leading().here;
   return here && host_.leads() && here->is_confirmed();
 }
 
 // The copy has all changes that were acknowledged before this call.
-void shard_member::back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
+void hosted_shard::back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const backup_request own{std::filesystem::path(wanted.directory) / storage::name_of_shard(parts_.runtime.place.shard)};
   host_.await_linearizable(
       [this, own, done = std::move(done)](std::optional<rejection> why) { why ? done(std::move(why)) : copies_.start(own, done); });
 }
 
-running_actors shard_member::start_actors(storage::store& on, std::function<void(const std::string&)> on_failure) {
+running_actors hosted_shard::start_actors(storage::store& on, std::function<void(const std::string&)> on_failure) {
   auto runtime = parts_.runtime;
   runtime.seed = parts_.env->random();
-  auto given = parts_.node;
+  auto given = parts_.shard;
   given.on_failure = std::move(on_failure);
   given.confirm_leadership = std::bind_front(&shard_host::confirm_leadership, &host_);
   given.unpurged_node = [this](std::uint64_t purge) { return host_.unpurged_node(purge); };
@@ -94,15 +106,15 @@ running_actors shard_member::start_actors(storage::store& on, std::function<void
       storage::make_filtered_store({std::shared_ptr<void>(), &on}, store.filter_bytes, learns, store.filter_learnt), given);
   auto started = parts_.start_actors(std::move(state), std::move(given), runtime);
   const lock_guard lock(leading_mutex_);
-  leading_ = started.node;
+  leading_ = started.shard;
   ++leads_begun_;
-  return {std::move(started.node), std::move(started.stop)};
+  return {std::move(started.shard), std::move(started.stop)};
 }
 
-host_dependencies shard_member::host_dependencies_of() {
+host_dependencies hosted_shard::host_dependencies_of() {
   host_dependencies h;
   h.env = parts_.env;
-  h.requests = parts_.node.requests;
+  h.requests = parts_.shard.requests;
   h.connect = parts_.connect;
   h.cluster = parts_.cluster.name;
   h.is_standalone = parts_.cluster.is_standalone();
@@ -111,7 +123,7 @@ host_dependencies shard_member::host_dependencies_of() {
   h.join = parts_.cluster.join;
   h.remove_after = parts_.cluster.remove_after;
   h.restart_time_limit = parts_.restart_time_limit;
-  const auto& system = *parts_.node.system;
+  const auto& system = *parts_.shard.system;
   h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.spare_microservices);
   // With fewer replicas than nodes, a replica must move before its node goes, which takes a drain.
   h.leaves_on_stop = !system.microservices.empty() && h.remove_after.count() > 0 && parts_.cluster.replicas == 0;
@@ -137,17 +149,17 @@ host_dependencies shard_member::host_dependencies_of() {
   h.is_node_ready = [this] { return whole().facade().ready(); };
   h.version = parts_.version;
   h.declaration = h.placement.one_per_microservice ? any_declaration : parts_.declaration;
-  h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.node.system); };
+  h.check_declaration = [this](const storage::snapshot& state) { storage::check_format(state, *parts_.shard.system); };
   if (parts_.first_state) h.first_state = std::bind_front(parts_.first_state, h.placement.shard);
   if (const auto owner = microservice_of(system, parts_.runtime.place)) prepare_for_total_loss(h, system.microservices[*owner]);
-  h.on_failure = parts_.node.on_failure;
+  h.on_failure = parts_.shard.on_failure;
   return h;
 }
 
 // Without aggregates it makes no call, so none is paused.
-void shard_member::prepare_for_total_loss(host_settings& h, std::span<const std::uint16_t> contexts) {
+void hosted_shard::prepare_for_total_loss(host_settings& h, std::span<const std::uint16_t> contexts) {
   h.all_nodes = [this] { return parts_.old_numbers() ? whole().host(coordination_shard).view().nodes : node_rows(); };
-  h.has_only_views = std::ranges::none_of(contexts, [this](auto c) { return parts_.node.system->contexts[c].state != nullptr; });
+  h.has_only_views = std::ranges::none_of(contexts, [this](auto c) { return parts_.shard.system->contexts[c].state != nullptr; });
   h.begins_empty = storage::begin_empty_marker.exists(parts_.directory.parent_path());
   h.write_empty_state = [this, pauses_calls = !h.has_only_views](storage::transaction& tx) {
     tx.put(storage::table::meta, storage::pending_recovery::key, storage::pending_recovery{}.encode());
@@ -157,29 +169,29 @@ void shard_member::prepare_for_total_loss(host_settings& h, std::span<const std:
   };
 }
 
-shard_reader::parts shard_member::reader_dependencies_of() {
-  return {.replica = {*parts_.node.system, host_.state(), [this] { return host_.has_replica(); },
+shard_reader::parts hosted_shard::reader_dependencies_of() {
+  return {.replica = {*parts_.shard.system, host_.state(), [this] { return host_.has_replica(); },
                       [this](read_handler go) { host_.await_linearizable(std::move(go)); }},
-          .time = *parts_.node.time,
+          .time = *parts_.shard.time,
           .env = parts_.env,
           .seed = parts_.env->random(),
-          .requests = *parts_.node.requests,
+          .requests = *parts_.shard.requests,
           .runtime = parts_.runtime,
           .directory = parts_.directory / "lent",
           .time_limit = parts_.cluster.query_time_limit,
           .restart_time_limit = parts_.restart_time_limit};
 }
 
-node_faults::parts shard_member::fault_dependencies_of() {
+node_faults::parts hosted_shard::fault_dependencies_of() {
   return {
-      .time = *parts_.node.time,
+      .time = *parts_.shard.time,
       .node = parts_.cluster.node,
       .enabled = parts_.runtime.faults_enabled,
       .nodes = [this] { return host_.nodes(); },
       .inject_connection_fault = [this](const std::string& to, const connection_fault& fault) { host_.inject_connection_fault(to, fault); },
       .pause = std::bind_front(&environment::pause, parts_.env),
       .step_down = [this] { host_.step_down(); },
-      .kill = parts_.node.kill_process,
+      .kill = parts_.shard.kill_process,
       .inject_machine_fault = std::bind_front(&faulty_machine::inject, parts_.machine),
       .mark_damaged =
           [this] {
@@ -187,20 +199,20 @@ node_faults::parts shard_member::fault_dependencies_of() {
           }};
 }
 
-facade_dependencies shard_member::facade_dependencies_of() {
-  return {.system = *parts_.node.system,
+facade_dependencies hosted_shard::facade_dependencies_of() {
+  return {.system = *parts_.shard.system,
           .queries = queries_,
-          .time = *parts_.node.time,
+          .time = *parts_.shard.time,
           .host = host_,
-          .requests = *parts_.node.requests,
+          .requests = *parts_.shard.requests,
           .shard = parts_.runtime.place.shard,
           .node = node_name(),
           .faults = fault_dependencies_of(),
-          .backup = std::bind_front(&shard_member::back_up, this),
-          .metrics = [this] { return parts_.node.metrics->text(); },
-          .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.node.traces, trace_id, parts_.cluster.node); },
+          .backup = std::bind_front(&hosted_shard::back_up, this),
+          .metrics = [this] { return parts_.shard.metrics->text(); },
+          .traces = [this](std::string_view trace_id) { return actors::recent_spans(*parts_.shard.traces, trace_id, parts_.cluster.node); },
           .reader = reader_.get(),
-          .transport = parts_.node.transport.get(),
+          .transport = parts_.shard.transport.get(),
           .settings = &parts_.runtime.system,
           .is_standalone = parts_.cluster.is_standalone()};
 }

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "cluster/facade/state_listeners.hpp"
-#include "cluster/host/linearizable_reads.hpp"
+#include "cluster/host/reads/linearizable_reads.hpp"
 #include "cluster/host/reads/shared_state.hpp"
 
 namespace crema::cluster {
