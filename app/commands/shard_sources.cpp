@@ -2,7 +2,7 @@
 
 #include "app/backup/continuous_backup.hpp"
 #include "app/commands/offline.hpp"
-#include "cluster/host/membership.hpp"
+#include "cluster/host/members/membership.hpp"
 #include "cluster/replica.hpp"
 #include "core/base/process/process.hpp"
 #include "core/encoding/json.hpp"

@@ -59,8 +59,9 @@ bool node_departure::announce_stop() {
   const auto end = [open = open_notices_, wake = shard_.ports.wake](const actors::call_result<empty_response>&) {
     if (--*open == 0) wake();
   };
-  for (const auto& [name, row] : shard_.view().nodes) {
-    if (has(shard_.replica->who().voters, row.replica)) continue;
+  // The view is refreshed only now and then, so it may lack a node that has just joined.
+  for (const auto& name : shard_.ports.peer_connections.reachable()) {
+    if (shard_.view().is_voter(name)) continue;
     ++*open_notices_;
     shard_.ports.requests.call(actors::destination::on_node(shard_.settings.placement.shard, name), stop_notice{raft.term},
                                {.time_limit = receipts_within}, end);
