@@ -41,11 +41,7 @@ class global_projector : public base_actor {
     shared_.directory.global_projector(view_.index).set(caf::actor_cast<caf::actor>(this));
     shared_.journal.after_durable(this, resume_projecting{}, guard_);  // those of a predecessor
     return handle([this](const response_to<journal_request>& piece) { receive(piece); },
-                  [this](const incoming<event_notice>& notice) {
-                    if (notice.from >= sources_.size()) return;
-                    sources_[notice.from].has_more = true;
-                    work();
-                  },
+                  [this](const incoming<event_notice>& notice) { receive(notice.from, notice.what); },
                   [this](resume_projecting) {
                     is_busy_ = false;
                     work();
@@ -65,6 +61,7 @@ class global_projector : public base_actor {
     bool has_more = true;                    // a request would bring records, or an event has been announced since the last one
     bool is_needed = false;                  // as its open request says to the request layer
     std::uint64_t round = 0;                 // of the merge, when that request was made
+    std::uint64_t answered_round = 0;        // likewise, of the last request that it has answered
     std::uint64_t end = 0;                   // of its journal, when it last answered
     std::optional<std::uint64_t> first_end;  // the view is built when it has come here
   };
@@ -77,21 +74,38 @@ class global_projector : public base_actor {
 
   void receive(const response_to<journal_request>& response) {
     if (!requests_.accept(response)) return;
-    const auto& piece = response.what;
-    if (piece.reports_loss()) return start_over(response.from);
+    if (response.what.reports_loss()) return start_over(response.from);
+    sources_[response.from].answered_round = sources_[response.from].round;
+    take(response.from, response.what);
+  }
+
+  // A request that is on its way will be answered with the same records, and the source's further notices follow that answer.
+  void receive(shard_id shard, const event_notice& notice) {
+    if (shard >= sources_.size()) return;
+    const auto& merge = rows_->sources();
+    const bool is_idle = !requests_.is_open(shard) || (requests_.is_poll(shard) && requests_.waited(shard) == milliseconds(0));
+    if (is_idle && !merge.is_ignored(shard) && notice.piece.position == merge.fetched(shard)) {
+      requests_.cancel(shard);
+      return take(shard, notice.piece);
+    }
+    sources_[shard].has_more = true;
+    work();
+  }
+
+  void take(shard_id shard, const journal_piece& piece) {
     auto& merge = rows_->sources();
-    auto& from = sources_[response.from];
+    auto& from = sources_[shard];
     from.end = piece.end;
     try {
-      auto records = piece.decode_records(response.from, shared_.types_to_follow);
+      auto records = piece.decode_records(shard, shared_.types_to_follow);
       for (auto& r : records) r = storage::reduced_for(view_, *r);
-      merge.add(response.from, records, piece.next, piece.is_last() ? std::optional(from.round) : std::nullopt);
+      merge.add(shard, records, piece.next, piece.is_last() ? std::optional(from.answered_round) : std::nullopt);
       from.has_more = from.has_more || !piece.will_notify;
       from.first_end = from.first_end.value_or(piece.end);
-      shared_.unreadable.clear(reader_, response.from);
+      shared_.unreadable.clear(reader_, shard);
     } catch (const decode_error& e) {
-      merge.mark_silent(response.from);
-      shared_.unreadable.report(reader_, response.from, e.what());
+      merge.mark_silent(shard);
+      shared_.unreadable.report(reader_, shard, e.what());
     }
     work();
   }

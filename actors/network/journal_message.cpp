@@ -54,9 +54,12 @@ journal_request journal_request::decode(std::string_view bytes) {
   return {static_cast<journal_reader_id>(in.varint()), in.varint(), in.varint()};
 }
 
-std::string event_notice::encode() const { return as_varints({static_cast<std::uint64_t>(reader)}); }
+std::string event_notice::encode() const { return as_varints({static_cast<std::uint64_t>(reader)}) + piece.encode(); }
 
-event_notice event_notice::decode(std::string_view bytes) { return {static_cast<journal_reader_id>(wire::reader(bytes).varint())}; }
+event_notice event_notice::decode(std::string_view bytes) {
+  wire::reader in(bytes);
+  return {static_cast<journal_reader_id>(in.varint()), journal_piece::decode(in.rest())};
+}
 
 std::string amounts_counted::encode() const { return as_varints({position}); }
 

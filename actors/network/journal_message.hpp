@@ -48,12 +48,14 @@ struct journal_request {
   static journal_request decode(std::string_view bytes);
 };
 
-/// Tells a view that the sender has a new event for it. If the notice is lost, the view finds the event with its next poll.
+/// Brings a view the piece with a new event for it, which saves a request. If the notice is lost, the view finds the event with its next
+/// poll.
 struct event_notice {
   static constexpr auto kind = message_kind::journal_notice;
   using response = void;
 
   journal_reader_id reader{};
+  journal_piece piece{};  ///< begins where the last piece for this reader has ended
 
   std::string encode() const;
   /// Throws decode_error.

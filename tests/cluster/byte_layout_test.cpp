@@ -127,7 +127,7 @@ TEST_CASE("layout: given a message between the actors of two shards, then it has
   check(actors::batch_receipt{300}, "ac02");
   check(actors::journal_request{actors::reader_of_view(stored_id{1}), 3, 4}, "02 03 04");
   check(actors::journal_piece{1, 2, 3, "r", true}, "01 02 03 0172 01");
-  check(actors::event_notice{actors::reader_of_view(stored_id{1})}, "02");
+  check(actors::event_notice{actors::reader_of_view(stored_id{1}), {3, 4, 5, "", true}}, "020304050001");
   check(actors::amounts_notice{300}, "ac02");
   check(actors::amounts_counted{300}, "ac02");
   check(actors::outbox_inquiry{stored_id{3}}, "03");
