@@ -26,7 +26,7 @@ shard_host::shard_host(host_dependencies parts)
   const auto transmit = [this](const std::string& node, const actors::request_envelope& e) {
     return send(node, channel_of(e.header.kind), e.encode());
   };
-  route_.connect({transmit, &readers_.has_replica});
+  route_.connect({.send = transmit, .has_replica = &readers_.has_replica, .now_ms = [this] { return to_ms(env_.now()); }});
   endpoint_.handle<read_index_request>([this](shard_id, const auto& request, const auto& respond) { serve_read_index(request, respond); });
   endpoint_.handle<stop_notice>([this](shard_id, const stop_notice& notice, const auto& respond) {
     post(input::leader_stops{notice.term});  // the machine takes it before it learns that the leader's connection has ended

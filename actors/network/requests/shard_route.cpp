@@ -216,6 +216,7 @@ bool shard_route::may_be_lost(const open_request& r, std::int64_t now_ms) {
   const auto& a = r.latest;
   const auto interval_ms = resend_interval.count();
   if (a.is_lost) return true;
+  if (!a.is_local) now_ms = link_ms();
   if (r.repeats == repetition::idempotent) return now_ms - a.sent_ms >= (a.copies == 1 && !r.is_poll ? interval_ms / 2 : interval_ms);
   const auto& l = lane_of(r.kind);
   return now_ms - a.sent_ms >= interval_ms && (a.sent_ms < l.replied_up_to_ms || now_ms - l.last_reply_ms >= interval_ms);
@@ -256,7 +257,7 @@ shard_route::action shard_route::plan_copy(const request_ptr& r, std::int64_t no
     r->progress = completion::unknown;
   }
   ++a.copies;
-  a.sent_ms = now_ms;
+  a.sent_ms = is_here ? now_ms : link_ms();
   a.is_lost = false;
   planned.request = r;
   static_cast<request_header&>(planned.origin) = {.kind = r->kind,
@@ -376,7 +377,7 @@ void shard_route::take_decline(const request_header& h, completion progress) {
 
 void shard_route::note_reply(const open_request& r) {
   auto& l = lane_of(r.kind);
-  l.last_reply_ms = time_.steady_ms();
+  l.last_reply_ms = link_ms();
   l.replied_up_to_ms = std::max(l.replied_up_to_ms, r.latest.sent_ms);
   l.has_logged_undecodable = false;
 }

@@ -45,6 +45,8 @@ struct shard_link {
   const std::atomic<bool>* has_replica = nullptr;  ///< for destination::replica_of(); null: this node has none
   /// For a host that does not tick all the time: called for the first request after tick() has returned false, or ever.
   std::function<void()> start_ticks = {};
+  /// The host's clock, by which it also times Raft and reads. It says when a message to another node is lost. Not set: the layer's clock.
+  std::function<std::int64_t()> now_ms = {};
 };
 
 /// A request without a response so far.
@@ -142,6 +144,7 @@ class shard_route {
   const std::string& addressee(const destination& to) const REQUIRES(mutex_);
   std::uint64_t term_for(const destination& to) const REQUIRES(mutex_) { return to.as == destination::role::leader ? leader_.term : 0; }
   bool is_local(const std::string& node) const noexcept { return !loops_back_ && node == node_; }
+  std::int64_t link_ms() const { return link_.now_ms ? link_.now_ms() : time_.steady_ms(); }
   bool has_moved(const open_request& r) const REQUIRES(mutex_);
   bool may_be_lost(const open_request& r, std::int64_t now_ms) REQUIRES(mutex_);
   std::optional<call_failure::reason> reason_to_fail(open_request& r, std::int64_t now_ms) const REQUIRES(mutex_);
