@@ -222,7 +222,13 @@ class liveness_check {
     std::map<std::size_t, std::string> products;
     for (const auto voter : voters_[0]) order_product(products[voter] = static_cast<char>('p' + voter) + std::string("-special"));
     tell("each replica has another damaged order");
-    restart_first_shard([&](machine& m) { flip_bits_in(first_replica_of(m) / storage::data_file_name, products.at(m.index)); });
+    // Only rows and records have a text after its length. The index has all these products in one block, which no replica could repair.
+    restart_first_shard([&](machine& m) {
+      const auto& product = products.at(m.index);
+      flip_bits_in(first_replica_of(m) / storage::data_file_name, static_cast<char>(product.size()) + product);
+    });
+    const auto has_damage = [&](auto voter) { return !storage::find_damage(machines_[voter].member->host(0).state(), {}).empty(); };
+    out_.found.expect(std::ranges::any_of(voters_[0], has_damage), "no replica was damaged");
     await("intact replicas", [&] {
       return std::ranges::all_of(voters_[0], [&](auto voter) {
         return machines_[voter].is_up() && storage::find_damage(machines_[voter].member->host(0).state(), {}).empty();
