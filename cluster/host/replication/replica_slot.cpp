@@ -21,6 +21,17 @@ std::string first_changes_for(std::size_t voters) {
   return erase_node(standalone_node_name) + (voters > 1 ? put_first_voters(voters) : std::string());
 }
 
+// Opening and closing a state take several syncs. So the state of this directory is not opened again while it is open.
+auto sharing_open_state(decltype(replica_dependencies::open_state) open, std::filesystem::path directory) {
+  return [open = std::move(open), directory = std::move(directory),
+          last = std::make_shared<std::weak_ptr<storage::store>>()](const std::filesystem::path& at) {
+    if (at != directory) return open(at);
+    auto state = last->lock();
+    if (!state) *last = state = open(at);
+    return state;
+  };
+}
+
 }  // namespace
 
 replica_slot::replica_slot(const host_settings& settings, replica_dependencies parts, read_access& readers)
@@ -32,12 +43,15 @@ replica_slot::replica_slot(const host_settings& settings, replica_dependencies p
   std::filesystem::remove_all(parts_.directory / "mended");
   noted_cluster_ = storage::no_replica_marker.read(parts_.directory).value_or(0);
   *parts_.is_damaged = has_damage_file_ = storage::damaged_marker.exists(parts_.directory);
+  parts_.open_state = sharing_open_state(std::move(parts_.open_state), parts_.directory);
+  auto state = parts_.open_state(parts_.directory);  // it stays open for all attempts
   try {
     replica_ = std::make_unique<replica>(parts_);
   } catch (const storage::storage_error& e) {
     if (e.code() != storage::storage_errc::format) throw;
     begin_without_replica();
   }
+  state.reset();
   if (settings_.is_standalone) require_only_member();
   if (!settings_.is_standalone && was_standalone()) leave_standalone_cluster();
   update_readers();
