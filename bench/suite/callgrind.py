@@ -23,7 +23,7 @@ STAGES = (HTTP, ENTITIES, MESSAGING, VIEWS, JOURNAL, FLUSH, PEERS, REST)
 THREADS = {HTTP: re.compile(r"crema::http::session::"), JOURNAL: re.compile(r"crema::actors::journal::step"),
            MESSAGING: re.compile(r"crema::actors::base_actor::resume"),
            TIMERS: re.compile(r"caf::detail::simple_actor_clock::|crema::process::worker_pool::supervise|.*sample_metrics\("),
-           PEERS: re.compile(r"crema::cluster::(?!standalone_node)")}
+           PEERS: re.compile(r"crema::cluster::")}
 # These functions, with all that they call, are taken out of their thread's stage.
 CALLS = {ENTITIES: re.compile(r"std::_Function_handler<bool \(caf::mailbox_element&\).*::entity::make_behavior.*::_M_invoke"),
          VIEWS: re.compile(r"std::_Function_handler<bool \(caf::mailbox_element&\).*::projector::make_behavior.*::_M_invoke"),
