@@ -95,6 +95,7 @@ health_report cluster_facade::health() const {
 }
 
 void cluster_facade::survey_actors(const actor_filter& filter, std::function<void(nlohmann::json)> done) {
+  if (parts_.is_standalone) return leader_here()->survey_actors(filter, std::move(done));
   leader_here()->survey_actors(filter, [node = parts_.node, tell = std::move(done)](nlohmann::json report) {
     for (const auto* const list : {"actors", "stuck"})
       for (auto& entry : report[list]) entry["node"] = node;
