@@ -21,6 +21,7 @@ void check_trouble(std::uint64_t first_seed, const std::string& workload) {
 }  // namespace
 
 TEST_CASE("liveness: one link is cut") { check_trouble(1, "is cut"); }
+TEST_CASE("liveness: one link is cut, and the relay has no replica") { check_trouble(64, "empty disk"); }
 TEST_CASE("liveness: answers are late") { check_trouble(2, "late"); }
 TEST_CASE("liveness: a leader is killed") { check_trouble(3, "is killed"); }
 TEST_CASE("liveness: a shard has no majority") { check_trouble(4, "it starts again"); }

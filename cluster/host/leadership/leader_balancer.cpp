@@ -19,12 +19,13 @@ void leader_balancer::yield_to_fitter_node() {
   if (auto fitter = ranking_.fitter_candidates(); !fitter.empty()) transfers_.begin(std::move(fitter));
 }
 
-// A copy of the state is not relayed, so the relay node is the better leader.
+// A copy of the state is not relayed, so a voter that reaches the node directly is the better leader. The relay itself may have no replica.
 void leader_balancer::yield_to_relay_of(const std::string& node) {
-  const auto route = shard_.peers.routes().find(node);
-  if (route == shard_.peers.routes().end() || !may_yield() || transfers_.is_backing_off() || !ranking_.reaches_as_many(route->second))
-    return;
-  if (const auto next = ranking_.candidate(route->second)) transfers_.begin({*next});
+  if (!shard_.peers.routes().contains(node) || !may_yield() || transfers_.is_backing_off()) return;
+  for (const auto& [name, report] : shard_.view().reports) {
+    if (name == shard_.settings.node || !report.reachable_peers.contains(node) || !ranking_.reaches_as_many(name)) continue;
+    if (const auto next = ranking_.candidate(name)) return transfers_.begin({*next});
+  }
 }
 
 // A spare shard goes to its microservice once this leader is the last replica elsewhere. Before any node has claimed it, it goes to one
