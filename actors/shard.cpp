@@ -24,8 +24,6 @@
 #include "actors/execution/guarded_clock.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/outbox_inquiry.hpp"
-#include "actors/messaging/recovery_message.hpp"
-#include "actors/messaging/shard_recovery.hpp"
 #include "actors/reference/reference_message.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/root_supervisor.hpp"
@@ -42,10 +40,12 @@
 #include "core/encoding/reply_codec.hpp"
 #include "core/queries/health_report.hpp"
 #include "core/values/nested.hpp"
+#include "recovery/protocol/recovery_message.hpp"
+#include "recovery/protocol/shard_recovery.hpp"
+#include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 

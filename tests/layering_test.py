@@ -47,7 +47,7 @@ SYSTEM_FOLDERS = ("sys/", "netinet/", "arpa/", "net/", "linux/")
 SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", "http/identity/settings.hpp", "app/outbound/settings.hpp", "app/backup/settings.hpp", "storage/settings.hpp",
             "core/base/telemetry/log.hpp", "core/base/telemetry/trace.hpp", "core/feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
-READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/maintenance/mend_copy.cpp", "storage/backup/restore/backup_copy.cpp")
+READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/maintenance/mend_copy.cpp", "storage/backup/backup_copy.cpp")
 CORE = ("core/declaration", "core/encoding", "core/messages", "core/ports", "core/queries", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/duty.hpp", "core/base/telemetry/trace_context.hpp")
 MUTEX_HEADER = "core/base/process/mutex.hpp"  # for any layer of the engine
 
@@ -129,7 +129,7 @@ RULES = {
 FREE = ("tests", "bench")
 PROGRAM = ("app/main.cpp", "app/cafeteria_main.cpp", "app/systems.hpp")  # the programs, which name their systems
 
-ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|storage|testkit|web)/")
+ENGINE = re.compile(r"(actors|app(?!/drill/)|cluster|config|core|http|include|recovery|storage|testkit|web)/")
 MODULE_HEADERS = {"/".join(path.relative_to(ROOT).parts[3:]) for path in ROOT.glob("modules/*/include/**/*.hpp")}
 UNCHECKED_LOCK = re.compile(r"\bstd::(\w*mutex|lock_guard|(scoped|unique|shared)_lock)\b")
 # Snapshots and transactions own these locks, and the thread safety analysis follows a lock only within a function.
@@ -144,6 +144,19 @@ ROOMS = {
                "supervision", "reports"],
     "http": ["identity", "page_file", "settings", "message", "extension", "access", "resources", "openapi", "handlers", "connection", "server"],
 }
+# recovery/ keeps one subject together, and so spans three layers. Each of its parts has the rules and the rank of a folder of one layer.
+PARTS_OF_RECOVERY = {
+    "recovery/tables/": "storage/tables/",
+    "recovery/restore/restore_cut": "storage/maintenance/restore_cut",
+    "recovery/restore/": "storage/backup/",
+    "recovery/protocol/partner_shards": "actors/network/partner_shards",
+    "recovery/protocol/": "actors/messaging/",
+    "recovery/commands/": "app/commands/",
+}
+
+
+def in_its_layer(path):
+    return next((place + path.removeprefix(part) for part, place in PARTS_OF_RECOVERY.items() if path.startswith(part)), path)
 
 
 def library_of(name):
@@ -202,14 +215,14 @@ def violations(root):
         folder = path.split("/")[0]
         if "/" not in path or folder in FREE or folder == "build" or folder.startswith(".") or path in PROGRAM or re.match(r"(behaviors|examples|modules)/\w+/(tests|build)/", path):
             continue
-        layer = next((name for name in map(str, pathlib.PurePosixPath(path).parents) if name in RULES), None)
+        layer = next((name for name in map(str, pathlib.PurePosixPath(in_its_layer(path)).parents) if name in RULES), None)
         if layer is None:
             found.append(f"{path}: the folder has no rule in tests/layering_test.py")
             continue
         text = source.read_text(encoding="utf-8")
         for match in INCLUDE.finditer(text):
             judge = judge_quoted if match[1] == '"' else judge_angle
-            why = judge(path, RULES[layer], match[2])
+            why = judge(in_its_layer(path), RULES[layer], in_its_layer(match[2]))
             if why:
                 line = text.count("\n", 0, match.start(2)) + 1
                 found.append(f"{path}:{line}: includes {match[2]}: {why}")
@@ -276,6 +289,7 @@ class Canaries(unittest.TestCase):
             ("modules/payments/testing/providers/stripe_account.cpp", '"modules/payments/limits.hpp"'),
             ("tools/sandbox/sandbox.cpp", '"modules/payments/testing/fake_provider.hpp"'),
             ("actors/shard.cpp", '"testkit/rng.hpp"'),
+            ("recovery/tables/lineage.cpp", '"recovery/protocol/shard_recovery.hpp"'),
             ("storage/kv/memory/store.cpp", "<lmdb.h>"),
             ("storage/kv/lmdb/store.cpp", "<caf/all.hpp>"),
             ("storage/kv/memory/store.cpp", '"storage/kv/lmdb/store.hpp"'),

@@ -1,4 +1,4 @@
-// After a restore, the calls of a service are paused in each shard (storage/tables/restore_marks.hpp). This ends the pause.
+// After a restore, the calls of a service are paused in each shard (recovery/tables/restore_marks.hpp). This ends the pause.
 #pragma once
 
 #include <crema/declaration.hpp>
@@ -7,7 +7,7 @@
 #include "actors/dispatch/directory.hpp"
 #include "actors/journal/journal.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "storage/tables/restore_marks.hpp"
+#include "recovery/tables/restore_marks.hpp"
 
 namespace crema::actors {
 

@@ -19,7 +19,7 @@
 #include <crema/result.hpp>
 #include "actors/dispatch/request_counts.hpp"
 #include "actors/journal/shard_dependencies.hpp"
-#include "actors/network/partner_shards.hpp"
+#include "recovery/protocol/partner_shards.hpp"
 
 namespace crema::actors {
 

@@ -9,7 +9,7 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/health_report.hpp"
-#include "storage/tables/open_items.hpp"
+#include "recovery/tables/open_items.hpp"
 
 namespace crema::actors {
 

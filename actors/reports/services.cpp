@@ -7,8 +7,8 @@
 #include "actors/supervision/services.hpp"
 #include "core/base/text/text.hpp"
 #include "core/queries/health_report.hpp"
+#include "recovery/tables/restore_marks.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/tables/restore_marks.hpp"
 
 namespace crema::actors {
 

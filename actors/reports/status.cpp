@@ -14,10 +14,10 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/health_report.hpp"
+#include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
-#include "storage/tables/open_items.hpp"
 
 namespace crema::actors {
 

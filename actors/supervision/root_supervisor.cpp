@@ -15,12 +15,12 @@
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/arrivals.hpp"
 #include "actors/messaging/journal_server.hpp"
-#include "actors/messaging/shard_recovery.hpp"
 #include "actors/reference/reference_copier.hpp"
 #include "actors/supervision/supervisor.hpp"
 #include "actors/transactions/remote/ask_client.hpp"
 #include "actors/transactions/remote/ask_server.hpp"
 #include "core/declaration/microservices.hpp"
+#include "recovery/protocol/shard_recovery.hpp"
 #include "storage/layout/layout.hpp"
 
 namespace crema::actors {

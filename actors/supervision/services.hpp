@@ -29,7 +29,6 @@
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/messaging/admission.hpp"
 #include "actors/messaging/admission_policy.hpp"
-#include "actors/network/partner_shards.hpp"
 #include "actors/network/unreadable_input.hpp"
 #include "actors/reference/reference_data.hpp"
 #include "actors/supervision/node_slots.hpp"
@@ -38,6 +37,7 @@
 #include "core/base/telemetry/metrics.hpp"
 #include "core/ports/notification_sink.hpp"
 #include "core/ports/service_transport.hpp"
+#include "recovery/protocol/partner_shards.hpp"
 
 namespace crema::actors {
 

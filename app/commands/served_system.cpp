@@ -12,7 +12,6 @@
 
 #include <crema/declaration.hpp>
 #include "actors/execution/actor_threads.hpp"
-#include "app/commands/recovery.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "cluster/node/shard_shares.hpp"
 #include "cluster/node/system_environment.hpp"
@@ -23,6 +22,7 @@
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/declaration/permissions.hpp"
+#include "recovery/commands/recover.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/erasure/redaction.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"

@@ -12,7 +12,6 @@
 #include "app/cli/cli.hpp"
 #include "app/cli/terminal.hpp"
 #include "app/commands/offline.hpp"
-#include "app/commands/recovery.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "app/launch/launcher.hpp"
 #include "app/serve/running_node.hpp"
@@ -22,6 +21,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/used_types.hpp"
+#include "recovery/commands/recover.hpp"
 
 namespace crema {
 

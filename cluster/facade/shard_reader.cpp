@@ -20,12 +20,12 @@
 #include "core/encoding/reply_codec.hpp"
 #include "core/queries/row_order.hpp"
 #include "core/queries/virtual_view.hpp"
+#include "recovery/tables/history.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/shard_map.hpp"
 #include "storage/maintenance/shard_set.hpp"
-#include "storage/tables/history.hpp"
 
 namespace crema::cluster {
 

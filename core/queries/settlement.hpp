@@ -1,4 +1,4 @@
-// An operator settles the open items of a loss (storage/tables/open_items.hpp). Their numbers count in the books of other shards, so
+// An operator settles the open items of a loss (recovery/tables/open_items.hpp). Their numbers count in the books of other shards, so
 // every shard takes three steps, each after all have taken the one before:
 //
 //   find:  it waits until the other shards have counted its amounts, and returns its open items.

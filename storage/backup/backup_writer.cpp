@@ -7,6 +7,7 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/text/text.hpp"
+#include "recovery/tables/history.hpp"
 #include "storage/backup/data_copy.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/for_each_key.hpp"
@@ -17,7 +18,6 @@
 #include "storage/layout/layout.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 
 namespace crema::storage {
 

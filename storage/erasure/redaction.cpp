@@ -9,11 +9,11 @@
 
 #include "core/base/process/step.hpp"
 #include "core/base/text/text.hpp"
+#include "recovery/tables/history.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/layout/open_records.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/write_set.hpp"
 

@@ -1,5 +1,5 @@
 // What lies in the tables beside the journal: keys, rows, index entries and kept answers, and what one step changes in them. Live steps
-// (actors/entity) and a replayed journal (storage/backup/restore/replay.cpp) both derive it here, so they come to the same bytes.
+// (actors/entity) and a replayed journal (recovery/restore/replay.cpp) both derive it here, so they come to the same bytes.
 // Format: docs/formats/tables.md. Pure, but for the functions that take a snapshot.
 #pragma once
 

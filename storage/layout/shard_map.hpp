@@ -1,5 +1,5 @@
 // The shard map: finds the shard of an aggregate. The aggregate's number gives the shard, unless it was allocated under a different shard
-// count (storage/backup/restore/redistribution.hpp). The restore has then recorded in each shard which old numbers belong to it, including
+// count (recovery/restore/redistribution.hpp). The restore has then recorded in each shard which old numbers belong to it, including
 // those of aggregates not yet created. Each shard also stores the combined list, so one shard is enough to locate any aggregate. These
 // entries never change.
 //

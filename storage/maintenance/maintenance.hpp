@@ -12,9 +12,9 @@
 
 #include <crema/declaration.hpp>
 #include <crema/placement.hpp>
+#include "recovery/restore/restore_cut.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/maintenance/job_options.hpp"
-#include "storage/maintenance/restore_cut.hpp"
 #include "storage/node_store.hpp"
 #include "storage/store.hpp"
 

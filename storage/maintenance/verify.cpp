@@ -13,6 +13,7 @@
 #include "core/encoding/codec.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/book_sums.hpp"
+#include "recovery/tables/open_items.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/layout/open_records.hpp"
 #include "storage/layout/schedule_marks.hpp"
@@ -22,7 +23,6 @@
 #include "storage/maintenance/record_batch.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/open_items.hpp"
 #include "storage/tables/projection.hpp"
 #include "storage/tables/stored_books.hpp"
 

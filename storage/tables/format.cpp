@@ -9,11 +9,11 @@
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/values/nested.hpp"
+#include "recovery/tables/history.hpp"
+#include "recovery/tables/lost_records.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/layout/lost_records.hpp"
 #include "storage/tables/derived_catalog.hpp"
-#include "storage/tables/history.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::storage {

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "actors/supervision/services.hpp"
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "tests/actors/books.hpp"

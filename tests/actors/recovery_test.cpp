@@ -1,12 +1,12 @@
 // A shard that has gone back in time is noticed, and is recovered while the others run (docs/operate/recover.md).
 #include <nlohmann/json.hpp>
 
-#include "actors/messaging/recovery_message.hpp"
-#include "actors/messaging/shard_recovery.hpp"
 #include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
-#include "storage/tables/history.hpp"
+#include "recovery/protocol/recovery_message.hpp"
+#include "recovery/protocol/shard_recovery.hpp"
+#include "recovery/tables/history.hpp"
 #include "tests/actors/club.hpp"
 #include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"

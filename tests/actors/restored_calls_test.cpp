@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "actors/supervision/services.hpp"
-#include "storage/tables/history.hpp"
+#include "recovery/tables/history.hpp"
 #include "tests/actors/backlogs.hpp"
 #include "tests/actors/carrier.hpp"
 #include "tests/actors/stepped_shards.hpp"

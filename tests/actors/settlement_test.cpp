@@ -6,9 +6,9 @@
 #include "actors/network/journal_message.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
+#include "recovery/tables/lost_records.hpp"
+#include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
-#include "storage/layout/lost_records.hpp"
-#include "storage/tables/open_items.hpp"
 #include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 

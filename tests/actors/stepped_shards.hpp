@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "tests/actors/stepped_node.hpp"
 
 namespace crema::testing {

@@ -6,7 +6,6 @@
 
 #include <crema/decider.hpp>
 #include "actors/messaging/outbox_inquiry.hpp"
-#include "actors/messaging/recovery_message.hpp"
 #include "actors/network/journal_message.hpp"
 #include "actors/network/message_batch.hpp"
 #include "actors/reference/reference_message.hpp"
@@ -20,6 +19,7 @@
 #include "cluster/transport/settings_comparison.hpp"
 #include "core/base/text/text.hpp"
 #include "core/encoding/codec.hpp"
+#include "recovery/protocol/recovery_message.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::cluster::byte_layout_test {

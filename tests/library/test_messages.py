@@ -4,7 +4,7 @@ import re
 
 from crema import REPOSITORY
 
-ENGINE = ("actors", "app/cli", "app/commands", "app/outbound", "app/serve", "cluster", "config", "core", "http", "storage")
+ENGINE = ("actors", "app/cli", "app/commands", "app/outbound", "app/serve", "cluster", "config", "core", "http", "recovery", "storage")
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"""//[^\n]*|R"\((?s:.*?)\)"|'(?:[^'\\\n]|\\.)'|(?P<text>{LITERAL}(?:\s*{LITERAL})*)""")
 COMMAND = re.compile(r"(?<![/\w.-])crema(: | (serve|verify|backup|restore|trace|context|cluster|config|outbox|holds|books|events|deadletters|fault|key|token|certs|supervisors|health|calls|schedules)\b)")

@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "recovery/restore/restore.hpp"
+#include "recovery/restore/restored_erasures.hpp"
 #include "storage/backup/backup_scheduler.hpp"
 #include "storage/backup/download.hpp"
-#include "storage/backup/restore/restore.hpp"
-#include "storage/erasure/restored_erasures.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/memory/memory_store.hpp"

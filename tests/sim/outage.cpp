@@ -8,7 +8,7 @@
 #include "actors/supervision/services.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/queries/settlement.hpp"
-#include "storage/layout/lineage.hpp"
+#include "recovery/tables/lineage.hpp"
 #include "testkit/sim/asked.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/simulation.hpp"

@@ -9,7 +9,7 @@
 
 #include "actors/supervision/services.hpp"
 #include "core/encoding/json.hpp"
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "testkit/local_shards.hpp"

@@ -3,9 +3,9 @@
 #include <fstream>
 
 #include "core/declaration/microservices.hpp"
+#include "recovery/tables/history.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
-#include "storage/tables/history.hpp"
 
 namespace crema::sim {
 

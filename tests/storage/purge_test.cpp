@@ -7,7 +7,7 @@
 #include <set>
 #include <sstream>
 
-#include "storage/erasure/restored_erasures.hpp"
+#include "recovery/restore/restored_erasures.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/kv/lmdb/lmdb_store.hpp"
 #include "storage/kv/logged/purger.hpp"

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/erasure/restored_erasures.hpp"
+#include "recovery/restore/restored_erasures.hpp"
 #include "storage/maintenance/maintenance.hpp"
 
 namespace crema::testing {

@@ -5,13 +5,13 @@
 
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
+#include "recovery/tables/history.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
 #include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 
 namespace crema::cluster {
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "testkit/local_shards.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/sites/disk.hpp"

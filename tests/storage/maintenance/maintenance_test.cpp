@@ -1,5 +1,5 @@
 // verify detects inconsistencies (with a canary for each kind), and restore reproduces the state of any point in time.
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 
 #include <algorithm>
 #include <atomic>

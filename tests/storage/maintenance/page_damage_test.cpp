@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "tests/storage/kv/lmdb/data_file.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 #include "tests/storage/small_system.hpp"

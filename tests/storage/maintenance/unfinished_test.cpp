@@ -1,7 +1,7 @@
 // Multi-commit procedures, interrupted at each operation. The result is either complete or marked as incomplete.
 #include <catch2/catch.hpp>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
 #include "storage/tables/format.hpp"
 #include "tests/storage/small_system.hpp"

@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
+#include "recovery/tables/history.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/tables/history.hpp"
 #include "storage/tables/offset_jumps.hpp"
 
 namespace crema::storage::new_history_test {

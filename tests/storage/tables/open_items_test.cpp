@@ -1,9 +1,9 @@
 // The entries that a loss leaves: how they are grouped, and what a restore does with them.
-#include "storage/tables/open_items.hpp"
+#include "recovery/tables/open_items.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/kv/memory/memory_store.hpp"
 #include "tests/storage/small_system.hpp"
 

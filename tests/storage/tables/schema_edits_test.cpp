@@ -5,7 +5,7 @@
 #include <map>
 #include <memory>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/queries/queries.hpp"
 #include "storage/tables/build.hpp"
 #include "testkit/rng.hpp"

@@ -6,7 +6,7 @@
 #include "core/declaration/derived_definition.hpp"
 #include "core/declaration/schema.hpp"
 #include "core/queries/book_sums.hpp"
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "tests/storage/small_system.hpp"
 #include "tests/support/forget_offline.hpp"
 

@@ -1,11 +1,11 @@
 // A restore by copying gives the same result as a replay, and never propagates corruption.
 #include <catch2/catch.hpp>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
+#include "recovery/tables/history.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/maintenance/page_damage.hpp"
-#include "storage/tables/history.hpp"
 #include "tests/storage/kv/lmdb/data_file.hpp"
 
 namespace crema::backup_copy_test {

@@ -1,10 +1,10 @@
 // The offsets of a consumer group, before and after a restore.
-#include "storage/backup/restore/group_offsets.hpp"
+#include "recovery/restore/group_offsets.hpp"
 
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/tables/offset_jumps.hpp"
 #include "tests/storage/small_system.hpp"
 

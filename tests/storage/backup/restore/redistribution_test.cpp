@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/encoding/codec.hpp"
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "storage/layout/shard_map.hpp"
 #include "tests/storage/small_system.hpp"
 

@@ -1,7 +1,7 @@
 // The target of a restore: impossible targets are rejected, and an ambiguous time must be clarified.
 #include <catch2/catch.hpp>
 
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::restore_target_test {

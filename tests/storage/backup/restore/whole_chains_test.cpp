@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "storage/backup/restore/restore.hpp"
-#include "storage/maintenance/restore_cut.hpp"
+#include "recovery/restore/restore.hpp"
+#include "recovery/restore/restore_cut.hpp"
 #include "tests/storage/small_system.hpp"
 
 namespace crema::whole_chains_test {

@@ -8,16 +8,16 @@
 #include <string>
 #include <utility>
 
+#include "recovery/tables/history.hpp"
 #include "storage/backup/backup_scheduler.hpp"
 #include "storage/backup/directory_store.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/end_marker.hpp"
 #include "storage/backup/interruptible_store.hpp"
 #include "storage/backup/retrying_store.hpp"
-#include "storage/node_store.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/node_store.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 #include "testkit/disk/temporary_directory.hpp"
 
 namespace crema::storage::state_copy_test {

@@ -1,4 +1,4 @@
-#include "actors/messaging/recovery_message.hpp"
+#include "recovery/protocol/recovery_message.hpp"
 
 namespace crema::actors {
 

@@ -19,7 +19,7 @@ bool has_read_lost_records(const snapshot& s, std::uint64_t position);
 /// Present: another shard knows records that this one lacks, so it must not serve → the error of each start. FROZEN.
 inline constexpr std::string_view gone_back_key = "lost.noticed";
 
-/// Present until a recovered shard has heard from all others (actors/messaging/shard_recovery.hpp).
+/// Present until a recovered shard has heard from all others (recovery/protocol/shard_recovery.hpp).
 struct pending_recovery {
   static constexpr std::string_view key = "lost.pending";  ///< FROZEN
 

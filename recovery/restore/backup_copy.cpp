@@ -1,4 +1,4 @@
-#include "storage/backup/restore/backup_copy.hpp"
+#include "recovery/restore/backup_copy.hpp"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 // `restore`: resolves the target, then replays the journal into new data. On the way, records may be redistributed.
 // `restore_by_copy`: where none of that is needed, checks and copies the backup.
-#include "storage/backup/restore/restore.hpp"
+#include "recovery/restore/restore.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -16,10 +16,13 @@
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
-#include "storage/backup/restore/backup_copy.hpp"
-#include "storage/backup/restore/group_offsets.hpp"
-#include "storage/backup/restore/redistribution.hpp"
-#include "storage/backup/restore/replay.hpp"
+#include "recovery/restore/backup_copy.hpp"
+#include "recovery/restore/group_offsets.hpp"
+#include "recovery/restore/redistribution.hpp"
+#include "recovery/restore/replay.hpp"
+#include "recovery/tables/history.hpp"
+#include "recovery/tables/open_items.hpp"
+#include "recovery/tables/restore_marks.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
@@ -31,10 +34,7 @@
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/global_view.hpp"
-#include "storage/tables/history.hpp"
-#include "storage/tables/open_items.hpp"
 #include "storage/tables/reference_part.hpp"
-#include "storage/tables/restore_marks.hpp"
 #include "storage/tables/stored_books.hpp"
 #include "storage/tables/stored_schema.hpp"
 

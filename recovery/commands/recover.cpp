@@ -1,4 +1,4 @@
-#include "app/commands/recovery.hpp"
+#include "recovery/commands/recover.hpp"
 
 #include <netdb.h>
 #include <sys/socket.h>
@@ -8,7 +8,6 @@
 #include <set>
 
 #include "actors/execution/clock.hpp"
-#include "app/commands/shard_sources.hpp"
 #include "cluster/host/members/membership.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "config/settings.hpp"
@@ -17,16 +16,17 @@
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
+#include "recovery/commands/shard_sources.hpp"
+#include "recovery/tables/history.hpp"
+#include "recovery/tables/lineage.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/scratch_directory.hpp"
 #include "storage/erasure/erasure.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/marker_file.hpp"
-#include "storage/layout/lineage.hpp"
 #include "storage/maintenance/shard_set.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::commands {
@@ -114,9 +114,9 @@ bool accepts_connections(const std::string& address) {
 
 bool is_cluster_source(const shard_source& s) { return s.data && has_peers(*s.data->read()); }
 
-class shard_recovery {
+class recovery_plan {
  public:
-  shard_recovery(const system_catalog& systems, const cli::recover_options& options, fs::path work)
+  recovery_plan(const system_catalog& systems, const cli::recover_options& options, fs::path work)
       : systems_(systems),
         options_(options),
         settings_(config::settings_of(options.settings)),
@@ -493,7 +493,7 @@ int recover(const system_catalog& systems, const cli::recover_options& options) 
     storage::make_private_directories(work);
     no_other_recovery.emplace(work);
     try {
-      shard_recovery recovery(systems, options, work);
+      recovery_plan recovery(systems, options, work);
       recovery.plan();
       if (options.yes) recovery.prepare();
     } catch (const std::exception&) {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include <crema/declaration.hpp>
+#include "recovery/tables/open_items.hpp"
 #include "storage/store.hpp"
-#include "storage/tables/open_items.hpp"
 
 namespace crema::storage {
 

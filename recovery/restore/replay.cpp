@@ -1,4 +1,4 @@
-#include "storage/backup/restore/replay.hpp"
+#include "recovery/restore/replay.hpp"
 
 #include <algorithm>
 #include <limits>

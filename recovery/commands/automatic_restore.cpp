@@ -1,4 +1,4 @@
-#include "app/commands/automatic_restore.hpp"
+#include "recovery/commands/automatic_restore.hpp"
 
 #include "app/backup/continuous_backup.hpp"
 #include "app/commands/offline.hpp"

@@ -1,9 +1,9 @@
-#include "storage/layout/lineage.hpp"
+#include "recovery/tables/lineage.hpp"
 
 #include <algorithm>
 
+#include "recovery/tables/lost_records.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/layout/lost_records.hpp"
 
 namespace crema::storage {
 

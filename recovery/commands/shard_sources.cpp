@@ -1,4 +1,4 @@
-#include "app/commands/shard_sources.hpp"
+#include "recovery/commands/shard_sources.hpp"
 
 #include "app/backup/continuous_backup.hpp"
 #include "app/commands/offline.hpp"
@@ -6,12 +6,12 @@
 #include "cluster/replica.hpp"
 #include "core/base/process/process.hpp"
 #include "core/encoding/json.hpp"
+#include "recovery/tables/history.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/lmdb/page_check.hpp"
 #include "storage/maintenance/intact_log.hpp"
 #include "storage/tables/format.hpp"
-#include "storage/tables/history.hpp"
 
 namespace crema::commands {
 

@@ -1,4 +1,4 @@
-#include "storage/tables/history.hpp"
+#include "recovery/tables/history.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -7,14 +7,14 @@
 
 #include "core/base/text/text.hpp"
 #include "core/ports/feed_source.hpp"
+#include "recovery/tables/lineage.hpp"
+#include "recovery/tables/lost_records.hpp"
+#include "recovery/tables/restore_marks.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/layout/lineage.hpp"
-#include "storage/layout/lost_records.hpp"
 #include "storage/tables/format.hpp"
 #include "storage/tables/offset_jumps.hpp"
-#include "storage/tables/restore_marks.hpp"
 
 namespace crema::storage {
 

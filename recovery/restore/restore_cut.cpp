@@ -1,4 +1,4 @@
-#include "storage/maintenance/restore_cut.hpp"
+#include "recovery/restore/restore_cut.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "actors/network/requests/message_kind.hpp"
-#include "storage/layout/lineage.hpp"
+#include "recovery/tables/lineage.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {

@@ -20,7 +20,7 @@
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/network/requests/request_endpoint.hpp"
 #include "core/base/process/mutex.hpp"
-#include "storage/layout/lineage.hpp"
+#include "recovery/tables/lineage.hpp"
 
 namespace crema::actors {
 

@@ -1,4 +1,4 @@
-#include "actors/messaging/shard_recovery.hpp"
+#include "recovery/protocol/shard_recovery.hpp"
 
 #include <algorithm>
 #include <map>
@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "actors/messaging/arrivals.hpp"
-#include "actors/messaging/recovery_message.hpp"
 #include "actors/network/shard_requests.hpp"
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
-#include "storage/layout/lost_records.hpp"
-#include "storage/tables/open_items.hpp"
+#include "recovery/protocol/recovery_message.hpp"
+#include "recovery/tables/lost_records.hpp"
+#include "recovery/tables/open_items.hpp"
 
 namespace crema::actors {
 

@@ -13,7 +13,7 @@
 
 #include <crema/declaration.hpp>
 #include "core/queries/feed_offsets.hpp"
-#include "storage/backup/restore/redistribution.hpp"
+#include "recovery/restore/redistribution.hpp"
 #include "storage/layout/record.hpp"
 #include "storage/store.hpp"
 

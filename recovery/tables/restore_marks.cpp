@@ -1,4 +1,4 @@
-#include "storage/tables/restore_marks.hpp"
+#include "recovery/tables/restore_marks.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -15,8 +15,8 @@
 #include "actors/dispatch/directory.hpp"
 #include "actors/dispatch/message_dispatcher.hpp"
 #include "actors/journal/record_clock.hpp"
-#include "actors/network/partner_shards.hpp"
 #include "actors/transactions/transaction_manager.hpp"
+#include "recovery/protocol/partner_shards.hpp"
 
 namespace crema::actors {
 

@@ -1,4 +1,4 @@
-#include "actors/network/partner_shards.hpp"
+#include "recovery/protocol/partner_shards.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -9,7 +9,7 @@
 #include "core/base/text/program_name.hpp"
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
-#include "storage/layout/lost_records.hpp"
+#include "recovery/tables/lost_records.hpp"
 
 namespace crema::actors {
 

@@ -1,4 +1,4 @@
-#include "storage/erasure/restored_erasures.hpp"
+#include "recovery/restore/restored_erasures.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "storage/backup/restore/redistribution.hpp"
+#include "recovery/restore/redistribution.hpp"
 
 #include <algorithm>
 #include <deque>

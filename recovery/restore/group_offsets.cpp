@@ -1,4 +1,4 @@
-#include "storage/backup/restore/group_offsets.hpp"
+#include "recovery/restore/group_offsets.hpp"
 
 #include <algorithm>
 #include <charconv>

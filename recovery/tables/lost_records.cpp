@@ -1,4 +1,4 @@
-#include "storage/layout/lost_records.hpp"
+#include "recovery/tables/lost_records.hpp"
 
 #include "storage/layout/layout.hpp"
 

@@ -1,4 +1,4 @@
-#include "storage/tables/open_items.hpp"
+#include "recovery/tables/open_items.hpp"
 
 #include <algorithm>
 
