@@ -169,7 +169,8 @@ void copy_message(To& copy, const From& original) {
 storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::uint32_t attempts, storage::lane where, timestamp at);
 /// Distinguishes operational failures from business rejections.
 constexpr bool is_operational_error(rejection_kind k) noexcept {
-  return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded;
+  return k == rejection_kind::failed || k == rejection_kind::timed_out || k == rejection_kind::stopped || k == rejection_kind::overloaded ||
+         k == rejection_kind::fenced;
 }
 
 /// The key as stored in the table `idempotency`.

@@ -22,7 +22,7 @@ void put_rejection(std::string& out, const rejection& why) {
 
 rejection read_rejection(wire::reader& in) {
   const auto kind = static_cast<rejection_kind>(in.byte());
-  if (kind > rejection_kind::building) throw decode_error("a response has an unknown rejection reason");
+  if (kind > rejection_kind::fenced) throw decode_error("a response has an unknown rejection reason");
   return {kind, std::string(in.bytes()), std::string(in.bytes()), static_cast<std::int64_t>(in.varint())};
 }
 

@@ -54,6 +54,11 @@ constexpr auto kinds = std::to_array<problem_kind>({
      "A barrier has ended before all acknowledged changes had their effects. `pending` lists the unfinished work.",
      "If an entry is `blocked`, remove its cause, for example by starting the context. Otherwise, send the request again with a higher "
      "`timeoutMs`. `/actuator/outbox` lists the single messages."},
+    {fenced, "fenced", 409, "Fenced",
+     "The request needs an aggregate that is fenced, because a part of one of its transactions was lost with a disk. The request has no "
+     "effect. The detail names the open item.",
+     "The aggregate can still be read. Repeat the request once an operator has settled the item. Operators: the command `losses list`; "
+     "docs/operate/recover.md."},
     {place_lost, "place-lost", 410, "Position lost",
      "The offset belongs to another history (the data was restored or recovered), or lies beyond the end of this one.",
      "Read again without `from` and `Last-Event-ID`. The events that you read before belong to the other history. `Crema-History` names "
@@ -139,6 +144,7 @@ problem_code code_of(const rejection& why) {
     case rejection_kind::not_found: return problem_code::not_found;
     case rejection_kind::forbidden: return problem_code::forbidden;
     case rejection_kind::conflict: return problem_code::conflict;
+    case rejection_kind::fenced: return problem_code::fenced;
     case rejection_kind::stale: return problem_code::stale;
     case rejection_kind::overloaded: return problem_code::overloaded;
     case rejection_kind::stopped: return problem_code::stopped;

@@ -29,6 +29,7 @@ enum class problem_code : std::uint8_t {
   request_timeout,
   conflict,
   effects_pending,
+  fenced,
   place_lost,
   stale,
   body_too_large,

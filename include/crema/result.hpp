@@ -25,11 +25,12 @@ enum class rejection_kind : std::uint8_t {
   internal,         ///< 500 likewise, but only an operator can resolve it
   forbidden,        ///< 403 the sender does not own the aggregate, or would not own it afterwards
   building,         ///< 503 the view or finder that is read is still being built
+  fenced,           ///< 409 a loss of data has left the aggregate in doubt, until an operator settles the open item
 };
 
 constexpr std::string_view name_of(rejection_kind k) noexcept {
   constexpr std::string_view names[] = {"malformed", "invalid", "not found",       "conflict", "stale",     "overloaded", "stopped",
-                                        "timed out", "failed",  "outcome unknown", "internal", "forbidden", "building"};
+                                        "timed out", "failed",  "outcome unknown", "internal", "forbidden", "building",   "fenced"};
   return names[static_cast<std::size_t>(k)];
 }
 

@@ -33,6 +33,7 @@ enum part : std::uint8_t {
   part_root = 15,
   part_asker_span = 16,
   part_answer = 17,
+  part_participants = 18,
 };
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
@@ -372,6 +373,7 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     case part_root: r.root = read_record_ref(in); break;
     case part_asker_span: r.asker_span = in.fixed64(); break;
     case part_answer: r.answer = in.bytes(); break;
+    case part_participants: r.participants = read_participants(in); break;
     default: throw decode_error("a record has an unknown part " + std::to_string(which));
   }
 }
@@ -383,6 +385,21 @@ void put_chain_id(wire::writer& out, const chain_id& id) {
 }
 
 chain_id read_chain_id(wire::reader& in) { return {static_cast<shard_id>(in.varint()), in.varint(), in.varint()}; }
+
+void put_participants(wire::writer& out, const std::vector<participant>& all) {
+  out.varint(all.size());
+  for (const auto& p : all) {
+    put_record_ref(out, p.intent);
+    out.varint(to_number(p.context));
+    out.varint(p.id);
+  }
+}
+
+std::vector<participant> read_participants(wire::reader& in) {
+  std::vector<participant> all;
+  for (auto left = in.varint(); left > 0; --left) all.push_back({read_record_ref(in), static_cast<stored_id>(in.varint()), in.varint()});
+  return all;
+}
 
 void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types) {
   put_message_id(out, m.ref.id);
@@ -470,6 +487,7 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
   if (r.root) put_record_ref(tagged(part_root), *r.root);
   if (r.is_asked()) tagged(part_asker_span).fixed64(r.asker_span);
   if (!r.answer.empty()) tagged(part_answer).bytes(r.answer);
+  if (!r.participants.empty()) put_participants(tagged(part_participants), r.participants);
   tagged(part_end);
 }
 

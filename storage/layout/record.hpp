@@ -135,6 +135,14 @@ struct chain_id {
   friend auto operator<=>(const chain_id&, const chain_id&) = default;
 };
 
+/// An aggregate that has a step in a transaction across shards. If a shard loses its steps, the other shards still know whose they were.
+struct participant {
+  record_ref intent;    ///< its stored intent; the sequence is 0 for a step in the root's shard, which stores no intent
+  stored_id context{};  ///< not an index: during an upgrade, another shard may not declare this context yet
+  std::uint64_t id = 0;
+  friend auto operator<=>(const participant&, const participant&) = default;
+};
+
 /// A partner's step whose chain has its root in another shard, and has not ended (docs/adr/0001). It is no fact: no row shows it.
 struct intent {
   std::optional<chain_id> chain;        ///< nullopt: a restore has found that it committed, and the next start records it
@@ -218,6 +226,8 @@ struct journal_record {
   std::optional<record_ref> root;    ///< of a partner's step
   std::uint64_t asker_span = 0;      ///< of a partner's step or intent: the span id of the step that has asked it
   boxed<storage::intent> intent;     ///< set: it has no events or messages of its own
+  /// In the first record that each shard has of a transaction across shards: all steps of that transaction, beginning with the root.
+  std::vector<participant> participants{};
 
   bool is_asked() const noexcept { return asker_span != 0; }
   /// Whether it has an entry in the outbox until a later record consumes it: an intent until its chain ends, and a verdict until all
@@ -285,6 +295,9 @@ record_ptr read_foreign_record(wire::reader& in, const type_catalog& types);
 
 void put_chain_id(wire::writer& out, const chain_id& id);
 chain_id read_chain_id(wire::reader& in);
+void put_participants(wire::writer& out, const std::vector<participant>& all);
+/// Throws decode_error.
+std::vector<participant> read_participants(wire::reader& in);
 
 void encode_message(const stored_message& m, wire::writer& out, const type_catalog& types);
 void encode_message(const stored_message& m, std::string& out, const type_catalog& types);
