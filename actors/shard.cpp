@@ -645,14 +645,14 @@ void shard::resume_calls(std::optional<std::uint16_t> service, done_handler done
 void shard::take_settlement_step(const json& step, settlement_handler done) {
   json answer = json::object();
   settle_numbers for_books;
-  append_request closing;
+  std::vector<storage::meta_entry> closed;
   const auto& name = step.at("step");
   const storage::loss_settlement settlement{step.value("writesOff", false), given_.time->wall(), step.value("by", ""),
                                             step.value("reason", "")};
   queries_.query([&](const storage::snapshot& now) {
     if (name == "find") answer = open_items_report(system(), now, step.at("id").get<std::string>());
     for (const auto& id : step.value("ids", std::vector<std::string>()))
-      for (auto& change : storage::close_open_item(now, system(), id, settlement)) closing.derived.meta.push_back(std::move(change));
+      std::ranges::move(storage::close_open_item(now, id, settlement), std::back_inserter(closed));
   });
   for (std::size_t book = 0; name == "books" && book < system().books.size(); ++book)
     for (const auto number : step.at("numbers").value(system().books[book].name, std::vector<std::uint64_t>()))
@@ -664,7 +664,8 @@ void shard::take_settlement_step(const json& step, settlement_handler done) {
   const auto pending = std::make_shared<pending_operation>(
       [done, answer](const std::optional<rejection>& why) { done(why ? result<json>(*why) : result<json>(answer)); });
   if (!needs_books) {
-    closing.on_durable.push_back([pending] { pending->answer({}); });
+    append_request closing{.on_durable = {[pending] { pending->answer({}); }}};
+    shared_->open_items.change(std::move(closed), closing);
     journal_->append(std::move(closing));
     return;
   }

@@ -149,6 +149,7 @@ PARTS_OF_RECOVERY = {
     "recovery/tables/": "storage/tables/",
     "recovery/restore/restore_cut": "storage/maintenance/restore_cut",
     "recovery/restore/": "storage/backup/",
+    "recovery/protocol/open_item_guard": "actors/dispatch/open_item_guard",
     "recovery/protocol/partner_shards": "actors/network/partner_shards",
     "recovery/protocol/": "actors/messaging/",
     "recovery/commands/": "app/commands/",

@@ -165,7 +165,7 @@ class bookkeeper : public base_actor {
       const auto& book = shared_.system.books[d.book];
       return rejection::conflict("The book '" + book.name + "' does not balance: for " + shared_.system.contexts[book.context].name + "/" +
                                  std::to_string(d.number) + ", " + book.left + " minus " + book.right + " is " + std::to_string(d.amount) +
-                                 ". Correct that first, or write the item off.");
+                                 ". Write the item off. You can still correct the difference afterwards.");
     }
     return std::nullopt;
   }

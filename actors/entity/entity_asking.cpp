@@ -161,7 +161,8 @@ void entity::fail_decision(decision_ptr failed, rejection why) {
   record_handled(*d, is_operational_error(why.kind), name_of(why.kind));
   if (!is_redelivered) return refuse(d, std::move(why));
   const bool has_waited = why.kind == rejection_kind::timed_out && transaction.has_waited;
-  const bool out_of_reach = why.kind == rejection_kind::stopped || why.kind == rejection_kind::overloaded || has_waited;
+  const bool out_of_reach =
+      why.kind == rejection_kind::stopped || why.kind == rejection_kind::overloaded || why.kind == rejection_kind::fenced || has_waited;
   report_failure(std::move(d), why.detail, out_of_reach ? handler_failed::cause::partner_unavailable : handler_failed::cause::error);
 }
 

@@ -129,8 +129,9 @@ void entity::note_appended(delivery& d, const storage::record_ptr& written, std:
 
 // Appends a record that consumes a message without a step, and sends its messages. Returns null if the append was refused.
 storage::record_ptr entity::consume_by(delivery& d, std::shared_ptr<storage::journal_record> r) {
-  auto written =
-      shared_.dispatcher.timer_names().append({.guard = who_.guard, .record = std::move(r), .deferrable = !d.is_external_fact()});
+  append_request request{.guard = who_.guard, .record = std::move(r), .deferrable = !d.is_external_fact()};
+  storage::record_ptr written =
+      shared_.open_items.append_steps(std::array{&request}, shared_.dispatcher.timer_names()) ? request.record : nullptr;
   note_appended(d, written, written ? written->sequence : 0);
   if (written) shared_.dispatcher.dispatch_all(*written);
   return written;

@@ -415,7 +415,8 @@ class partition_supervisor : public base_actor {
                   [this](sweep_now m) {
                     if (m.timer != sweep_timers_) return;
                     if (inbox_.state() == inbox::phase::live) receive_parked();
-                    const bool was_empty = entities_.empty();
+                    release_fenced();
+                    const bool was_empty = entities_.empty() && fenced_.empty();
                     entities_.sweep();
                     sweep_after(was_empty && inbox_.state() == inbox::phase::live ? idle_sweep_every : sweep_every);
                   });
@@ -427,6 +428,7 @@ class partition_supervisor : public base_actor {
     stash_.clear();
     held_back_.clear();
     suspended_.clear();
+    fenced_.clear();
   }
 
   const char* name() const override { return "crema.partition"; }
@@ -575,6 +577,7 @@ class partition_supervisor : public base_actor {
       return dead_letter(*d, std::string("cannot look up the aggregate by its key: ") + e.what());
     }
     if (suspension_ && suspension_->aggregates.contains({context_.index, id})) return suspended_.push_back(std::move(d));
+    if (intercept_by_open_item(d, id)) return;
     const auto limit = static_cast<std::int64_t>(shared_.settings.active_max);
     if (d->is<delivery::request>() && shared_.active.load() > limit + limit / 2 && !entities_.contains(id))
       return shared_.dispatcher.refuse(*d, rejection::overloaded("Too many aggregates are active (runtime.activeMax)."));
@@ -583,6 +586,30 @@ class partition_supervisor : public base_actor {
     // It has reached its lane. If it were parked because its receiver keeps dying, later messages would overtake it.
     if (d->is_durable()) d->returns = std::min<std::uint8_t>(d->returns, 1);
     entities_.deliver(std::move(d));
+  }
+
+  // Returns false, and leaves the delivery, if the aggregate may have it. No message overtakes those that still wait for a settlement.
+  bool intercept_by_open_item(delivery_ptr& d, std::uint64_t id) {
+    using enum open_item_guard::ruling::action;
+    const auto ruling = shared_.entities.open_items.rule_on(*d, id);
+    if (ruling.is == reject)
+      shared_.dispatcher.refuse(*d, {rejection_kind::fenced, ruling.why, {}});
+    else if (ruling.is == dead_letter)
+      this->dead_letter(*d, ruling.why);
+    else if (ruling.is == wait || (d->is_durable() && !fenced_.empty() && fenced_.contains(id)))
+      fenced_[id].push_back(std::move(d));
+    else
+      return false;
+    return true;
+  }
+
+  void release_fenced() {
+    for (auto at = fenced_.begin(); at != fenced_.end();) {
+      const auto next = std::next(at);
+      if (shared_.entities.open_items.rule_on(*at->second.front(), at->first).is != open_item_guard::ruling::action::wait)
+        for (auto released = fenced_.extract(at); auto& d : released.mapped()) forward(std::move(d));
+      at = next;
+    }
   }
 
   void on_handler_failed(handler_failed& m) {
@@ -682,7 +709,8 @@ class partition_supervisor : public base_actor {
   const process::worker_pool* const workers_ = actor_scheduler::pool_of(home_system());
   std::deque<delivery_ptr> held_back_;  // messages, until the context's threads have caught up
   suspension_ptr suspension_;
-  std::vector<delivery_ptr> suspended_;  // until it ends
+  std::vector<delivery_ptr> suspended_;                        // until it ends
+  std::map<std::uint64_t, std::vector<delivery_ptr>> fenced_;  // by aggregate: the messages that wait for the settlement of an open item
   active_entities entities_;
   std::map<std::uint64_t, std::uint64_t> restarts_;  // by aggregate: the number of its pending restart
   std::uint64_t restarts_scheduled_ = 0;

@@ -210,10 +210,21 @@ std::vector<storage::build_state> readable_builds(const storage::store& of) try 
 
 json show_build(const storage::build_state& b) { return {{"name", b.name}, {"state", b.status()}, {"done", b.done}, {"total", b.total}}; }
 
-static json json_of_items(const std::vector<storage::loss_item>& items) {
+static json json_of_items(const std::vector<storage::loss_item>& items, const system_declaration& system) {
   auto all = json::array();
-  for (const auto& [id, at, lost_by, aggregates, numbers, settled] : items) {
-    all.push_back({{"id", id}, {"at", to_iso_text(at)}, {"lostBy", lost_by}, {"aggregates", aggregates}, {"numbers", numbers}});
+  for (const auto& item : items) {
+    std::set<std::string> fenced;
+    for (const auto& aggregate : item.fenced) fenced.insert(storage::name_of_aggregate(aggregate, system));
+    auto events = json::array();
+    for (const auto& [offset, text] : item.events) events.emplace_back(json_or_throw(text))["offset"] = offset;
+    all.push_back({{"id", item.id},
+                   {"at", to_iso_text(item.at)},
+                   {"lostBy", item.lost_by},
+                   {"aggregates", item.aggregates},
+                   {"fenced", fenced},
+                   {"events", std::move(events)},
+                   {"numbers", item.numbers}});
+    const auto& settled = item.settlement;
     if (!settled) continue;
     all.back()["settlement"] = {{"how", settled->is_written_off ? "writtenOff" : "resolved"},
                                 {"at", to_iso_text(settled->at)},
@@ -224,13 +235,13 @@ static json json_of_items(const std::vector<storage::loss_item>& items) {
 }
 
 json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id) {
-  const auto open = storage::read_open_items(now, system, id);
-  return {{"open", json_of_items(open.items)}, {"complete", open.is_complete}};
+  const auto open = storage::read_open_items(now, id);
+  return {{"open", json_of_items(open.items, system)}, {"complete", open.is_complete}};
 }
 
 json losses_report(const system_declaration& system, const storage::snapshot& now) {
   auto report = open_items_report(system, now, {});
-  report["settled"] = json_of_items(storage::read_settled_items(now));
+  report["settled"] = json_of_items(storage::read_settled_items(now), system);
   return report;
 }
 

@@ -106,8 +106,8 @@ class root_supervisor : public supervisor {
     if (which == "journalServer") return spawn_journal_server(*this, {s, s.books, *network});
     if (which == "recovery") {
       const auto tell = [self = caf::actor_cast<caf::actor_addr>(this)] { send_to(caf::actor_cast<caf::actor>(self), may_serve_now{}); };
-      return spawn_shard_recovery(*this,
-                                  {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, *network, tell});
+      return spawn_shard_recovery(
+          *this, {s, s.records, s.contexts, s.dispatcher, s.transactions, s.directory, *s.partners, s.open_items, *network, tell});
     }
     if (which == "references") return spawn_reference_copier(*this, {s, *s.references, *network, s.directory.reference_copier});
     if (which == "faults") return spawn_fault_injector(*this, {s.system, s.time, s.faults, s.spans, s.contexts, s.dispatcher, s.directory});

@@ -79,6 +79,7 @@ struct services : shard_dependencies {
   std::atomic<std::uint64_t> open_circuits{0};                 ///< a bit for each shard to which asks are refused
   unreadable_input unreadable{system, settings.place.shards};
   std::optional<partner_shards> partners;  ///< only with several shards; set before any actor runs
+  open_item_guard open_items{system, *store.read()};
   std::atomic<bool> closing{false};
   // Counters that every order writes have their own cache lines.
   alignas(64) std::atomic<std::int64_t> active{0};
@@ -89,7 +90,7 @@ struct services : shard_dependencies {
   alignas(64) message_dispatcher dispatcher{{*this, faults, spans, locations, contexts, failed, closing, directory}};
   actors::directory directory;
   const entity_dependencies for_entities{
-      {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, history, spans},
+      {*this, records, locations, references, keeps_creation_times, contexts, dispatcher, directory, history, spans, open_items},
       faults,
       random,
       transactions,

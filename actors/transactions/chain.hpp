@@ -55,7 +55,7 @@ struct chain : std::enable_shared_from_this<chain> {
   std::list<intent> intents;  ///< in the order of their decisions
   std::vector<read_lock_ptr> reads;
   std::vector<std::uint16_t> locked_collections;  ///< by context
-  std::set<storage::record_ref> stored_intents;   ///< in any shard but the root's
+  std::set<storage::participant> stored_intents;  ///< in any shard but the root's
   std::vector<remote_read> remote_reads;          ///< likewise
   caf::actor root_entity;                         ///< empty in other shards
   std::uint32_t open_asks = 0;                    ///< from other shards
@@ -71,6 +71,7 @@ struct chain : std::enable_shared_from_this<chain> {
 
   // Of a root that has committed with intents in other shards
   storage::outbox_ref verdict;
+  std::vector<storage::participant> participants;
   std::vector<std::weak_ptr<delayed_answer>> answers;
 
   bool is_open() const noexcept { return state == phase::open; }

@@ -79,6 +79,7 @@ void transaction_manager::recover() {
     const auto c = verdicts_[r->sequence] = shared_chains_[*r->verdict] = new_chain(*r->verdict, {}, r->subject);
     c->state = chain::phase::committed;
     c->verdict = r->open_ref();
+    c->participants = std::move(r->participants);
     for (const auto& partner : r->partners) c->shards |= bit_of(partner.shard);
     c->shards &= ~bit_of(shared_.settings.place.shard);
   }
@@ -101,10 +102,14 @@ void transaction_manager::recover_intent(std::shared_ptr<storage::journal_record
   step.request.record->events = std::move(stored.events);
   step.request.record->messages = std::move(stored.effects);
   attach(*c, {lock, std::move(step), std::move(stored.command), nullptr, r->sequence});
-  c->stored_intents.insert({shared_.settings.place.shard, r->sequence});
+  c->stored_intents.insert(participant_of(r->subject, r->sequence));
   if (stored.chain) shared_chains_[c->id] = c;
   held.unlock();
-  if (!stored.chain) carry_out(*c, r->root.value_or(storage::record_ref{}));
+  if (!stored.chain) carry_out(*c, r->root.value_or(storage::record_ref{}), {});
+}
+
+storage::participant transaction_manager::participant_of(const storage::address& a, std::uint64_t stored_intent) const {
+  return {{shared_.settings.place.shard, stored_intent}, shared_.types.contexts[a.context], a.id};
 }
 
 void transaction_manager::clear() {
@@ -241,7 +246,7 @@ transaction_manager::commit_result transaction_manager::append(std::span<const p
     if (auto& first = requests.front()->on_durable; shared_.system.contexts[r.subject.context].is_reference_data && !r.events.empty())
       first.insert(first.begin(), [all = shared_.references] { all->note_change(); });
   }
-  if (!shared_.dispatcher.timer_names().append_all(requests)) return {};
+  if (!shared_.open_items.append_steps(requests, shared_.dispatcher.timer_names())) return {};
 
   for (const auto& [lock, step] : steps) {
     const auto& r = *step->request.record;
@@ -281,11 +286,14 @@ transaction_manager::commit_result transaction_manager::commit(const chain_ptr& 
   }
   std::uint64_t to_tell = 0;
   for (const auto& stored : of->stored_intents) {
-    r.partners.push_back(stored);
-    own.request.not_before = std::max(own.request.not_before, stored.sequence + 1);
-    to_tell |= bit_of(stored.shard);
+    r.partners.push_back(stored.intent);
+    own.request.not_before = std::max(own.request.not_before, stored.intent.sequence + 1);
+    to_tell |= bit_of(stored.intent.shard);
   }
   if (to_tell != 0) {
+    for (const auto& local : steps) r.participants.push_back(participant_of(local.step->request.record->subject, 0));
+    r.participants.insert(r.participants.end(), of->stored_intents.begin(), of->stored_intents.end());
+    of->participants = r.participants;
     r.verdict = of->id;
     own.request.deferrable = false;
     own.request.on_durable.push_back([this, id = of->id] { send_to(shared_.directory.ask_client.get(), chain_committed{id}); });
@@ -306,6 +314,17 @@ void transaction_manager::abort(chain& c) {
   if (!c.is_open()) return;
   const lock_guard held(mutex_);
   abort_locked(c);
+}
+
+void transaction_manager::repeat_chains_across_shards() {
+  const lock_guard held(mutex_);
+  std::vector<chain_ptr> open;
+  for (const auto& [id, c] : shared_chains_)
+    if (has_root_here(*c) && c->is_open()) open.push_back(c);
+  for (const auto& c : open) {
+    c->must_repeat = true;
+    abort_locked(*c);
+  }
 }
 
 // No record commits the chain, and none ever will, so other shards may learn of this at once. If they do not, they inquire.
@@ -343,7 +362,7 @@ void transaction_manager::add_remote_work(chain& c, const remote_work& work) {
   const lock_guard held(mutex_);
   if (!c.is_open()) return;
   c.stored_intents.insert(work.intents.begin(), work.intents.end());
-  for (const auto& stored : work.intents) c.shards |= bit_of(stored.shard);
+  for (const auto& stored : work.intents) c.shards |= bit_of(stored.intent.shard);
   if (!work.intents.empty()) c.has_steps = true;
   for (const auto& read : work.reads) {
     c.shards |= bit_of(read.shard);
@@ -374,7 +393,7 @@ std::vector<transaction_manager::unconfirmed_verdict> transaction_manager::uncon
   std::vector<unconfirmed_verdict> all;
   const auto add = [&](const chain& c) {
     if (c.state == chain::phase::committed && c.verdict.id.sequence < shared_.journal.durable())
-      all.push_back({c.id, c.verdict.id.sequence, c.shards});
+      all.push_back({c.id, c.verdict.id.sequence, c.shards, encode_participants(c.participants)});
   };
   if (!only)
     for (const auto& [sequence, c] : verdicts_) add(*c);
@@ -453,7 +472,8 @@ std::optional<transaction_manager::stored_steps> transaction_manager::leave(chai
     r->intent = storage::intent{c.id, c.root, *reservation, i.command, step.events, last_messages(step, i.step.effects)};
     if (!shared_.journal.append({.record = r, .on_durable = {commit_span(shared_, r, "pending step")}, .deferrable = true}))
       return std::nullopt;
-    c.stored_intents.insert({shared_.settings.place.shard, result.last_appended = i.stored = r->sequence});
+    result.last_appended = i.stored = r->sequence;
+    c.stored_intents.insert(participant_of(r->subject, i.stored));
   }
   result.work = {c.stored_intents, c.remote_reads, c.reference_use};
   if (!c.reads.empty() || !c.locked_collections.empty()) {
@@ -488,17 +508,18 @@ void transaction_manager::note_undecided(const storage::chain_id& id) {
   if (auto* const c = find_shared(id)) c->unanswered_inquiries = 0;
 }
 
-bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root) {
+bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root,
+                                    std::vector<storage::participant> participants) {
   unique_lock held(mutex_);
   const auto at = shared_chains_.find(id);
   if (at == shared_chains_.end() || has_root_here(*at->second)) return true;
   const auto c = at->second;
   if (!root) abort_locked(*c);
   held.unlock();
-  return !root || carry_out(*c, *root);
+  return !root || carry_out(*c, *root, std::move(participants));
 }
 
-bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
+bool transaction_manager::carry_out(chain& c, storage::record_ref root, std::vector<storage::participant> participants) {
   unique_lock held(mutex_);
   if (!bring_up_to_date(c, held, true)) return true;
   std::vector<placed_step> steps;
@@ -512,6 +533,7 @@ bool transaction_manager::carry_out(chain& c, storage::record_ref root) {
     request.on_durable.push_back(commit_span(shared_, request.record, {}));
     steps.push_back({i.lock, &i.step});
   }
+  if (!steps.empty()) steps.front().step->request.record->participants = std::move(participants);
   if (!steps.empty() && !append(steps, shared_.records.now()).root) return false;
   release(c, chain::phase::committed);
   shared_chains_.erase(c.id);

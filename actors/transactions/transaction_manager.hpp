@@ -132,6 +132,8 @@ class transaction_manager {
   commit_result commit(const chain_ptr& of, const lock_ptr& lock, const lock_view& seen, prepared_step& own);
   /// Drops the chain's intents, unless it has ended.
   void abort(chain& c);
+  /// Makes each open chain run again that has its root here, and has reached another shard. That shard may have lost its intents.
+  void repeat_chains_across_shards();
   /// Counts an attempt that its root runs again.
   void note_repeat() const noexcept { repeats_.add(); }
 
@@ -148,6 +150,7 @@ class transaction_manager {
     storage::chain_id id;
     std::uint64_t sequence = 0;  ///< of the root's record
     std::uint64_t shards = 0;
+    std::string participants;  ///< encode_participants()
   };
   /// Those that are durable: of one chain, or of all.
   std::vector<unconfirmed_verdict> unconfirmed_verdicts(std::optional<storage::chain_id> only = {});
@@ -177,7 +180,7 @@ class transaction_manager {
   void note_undecided(const storage::chain_id& id);
   /// Ends a chain as its root says: `root` is its record if it has committed. Returns false if the journal refuses. Propagates what the
   /// author's code throws, and then changes nothing.
-  bool carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root);
+  bool carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root, std::vector<storage::participant> participants = {});
   /// The context has no intent with a lower sequence. The records that have ended them may not be durable yet.
   std::uint64_t decided_before(std::uint16_t context);
   /// The open chains that have their roots in other shards.
@@ -233,7 +236,8 @@ class transaction_manager {
   chain_ptr new_chain(const storage::chain_id& id, chain_age age, const storage::address& root, std::int64_t participation = 0) const;
   bool has_root_here(const chain& c) const noexcept { return c.id.shard == shared_.settings.place.shard; }
   void recover_intent(std::shared_ptr<storage::journal_record> r);
-  bool carry_out(chain& c, storage::record_ref root);
+  bool carry_out(chain& c, storage::record_ref root, std::vector<storage::participant> participants);
+  storage::participant participant_of(const storage::address& a, std::uint64_t stored_intent) const;
   void load(aggregate_lock& lock, unique_lock& held) REQUIRES(mutex_);
   repeated_step repeat(const storage::journal_record& r, std::size_t effects, const value& command, const aggregate_state& before) const;
   bool bring_up_to_date(chain& c, unique_lock& held, bool is_committed) REQUIRES(mutex_);

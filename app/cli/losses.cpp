@@ -4,27 +4,44 @@
 
 #include "app/cli/remote.hpp"
 #include "core/base/text/program_name.hpp"
+#include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
 
 namespace crema::cli {
 
 using nlohmann::json;
 
+namespace {
+
+std::string comma_separated(const json& names) {
+  std::string text;
+  for (const auto& name : names) text += (text.empty() ? "" : ", ") + name.get<std::string>();
+  return text;
+}
+
+void print_open_item(std::ostream& out, const json& item) {
+  out << item.at("id").get<std::string>() << ", of " << item.at("at").get<std::string>() << ": " << item.at("lostBy").get<std::string>()
+      << " has lost a part of it\n";
+  const auto& fenced = array_at(item, "fenced");
+  out << "  fenced: " << (fenced.empty() ? "nothing" : comma_separated(fenced)) << '\n';
+  for (const auto& event : array_at(item, "events"))
+    out << "  survives: " << event.at("aggregate").get<std::string>() << ' ' << event.at("type").get<std::string>() << ' '
+        << visible(dump_json(event.at("fields"))) << '\n';
+}
+
+}  // namespace
+
 int show_losses(const remote& node) {
   return node.print(node.fetch("/actuator/losses"), [&](const json& document) {
-    auto open = json::array(), settled = json::array();
-    for (const auto& item : array_at(document, "open")) {
-      std::string aggregates;
-      for (const auto& name : array_at(item, "aggregates")) aggregates += (aggregates.empty() ? "" : ", ") + name.get<std::string>();
-      open.push_back({{"id", item.at("id")}, {"at", item.at("at")}, {"lost by", item.at("lostBy")}, {"still recorded in", aggregates}});
-    }
-    for (const auto& item : array_at(document, "settled")) settled.emplace_back(item.at("settlement"))["id"] = item.at("id");
-    print_table(node.out, open, {"id", "at", "lost by", "still recorded in"}, "There are no open items.");
+    const auto& open = array_at(document, "open");
+    for (const auto& item : open) print_open_item(node.out, item);
     if (member_at(document, "complete") == false) node.out << "… and more, which are listed once these are settled\n";
-    if (!open.empty())
-      node.out << with_program_name(
-          "\nCorrect an item through the API, and run: crema losses resolve ID\n"
-          "Or accept it as it is: crema losses write-off ID --reason TEXT\n");
+    node.out << (open.empty() ? "There are no open items.\n"
+                              : with_program_name("\nA fenced aggregate takes no command until all of its items are settled.\n"
+                                                  "If the books agree on an item: crema losses resolve ID\n"
+                                                  "To accept its difference: crema losses write-off ID --reason TEXT\n"));
+    auto settled = json::array();
+    for (const auto& item : array_at(document, "settled")) settled.emplace_back(item.at("settlement"))["id"] = item.at("id");
     if (!settled.empty()) print_table(node.out << "\nSettled:\n", settled, {"id", "at", "how", "by", "reason"}, {});
   });
 }

@@ -1,10 +1,49 @@
 #include "core/queries/settlement.hpp"
 
+#include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
 
 namespace crema {
+
+namespace {
+
+void add_missing_elements(nlohmann::json& list, const nlohmann::json& more) {
+  std::set<nlohmann::json> all(list.begin(), list.end());
+  all.insert(more.begin(), more.end());
+  list = all;
+}
+
+// Each shard notes its own time of a settlement, so that does not tell two settlements apart.
+nlohmann::json identity_of_item(const nlohmann::json& item) {
+  auto settlement = item.value("settlement", nlohmann::json::object());
+  settlement.erase("at");
+  return nlohmann::json::array({item.at("id"), settlement});
+}
+
+}  // namespace
+
+void join_open_items(nlohmann::json& report) {
+  using nlohmann::json;
+  for (const auto* const which : {"open", "settled"}) {
+    auto joined = json::array();
+    std::map<json, std::size_t> places;
+    for (auto& item : report.at(which)) {
+      const auto [place, is_first] = places.try_emplace(identity_of_item(item), joined.size());
+      if (is_first) {
+        joined.push_back(std::move(item));
+        continue;
+      }
+      auto& all = joined[place->second];
+      all["at"] = std::min(all.at("at"), item.at("at"));
+      for (const auto* const list : {"aggregates", "fenced", "events"}) add_missing_elements(all.at(list), item.at(list));
+      for (const auto& [book, numbers] : item.at("numbers").items()) add_missing_elements(all["numbers"][book], numbers);
+      std::sort(all["events"].begin(), all["events"].end(), [](const json& a, const json& b) { return a.at("offset") < b.at("offset"); });
+    }
+    report[which] = std::move(joined);
+  }
+}
 
 void settle_open_items(const settlement_request& wanted, const settlement_step_runner& in_all_shards, const settlement_handler& done) {
   using nlohmann::json;

@@ -29,4 +29,7 @@ using settlement_step_runner = std::function<void(const nlohmann::json& step, se
 /// `done` gets {"settled": the ids, "complete": false if more items are open than the shards list}, on any thread.
 void settle_open_items(const settlement_request& wanted, const settlement_step_runner& in_all_shards, const settlement_handler& done);
 
+/// Several shards may have entries of one item. Joins them in a report whose lists `open` and `settled` are those of all shards.
+void join_open_items(nlohmann::json& report);
+
 }  // namespace crema

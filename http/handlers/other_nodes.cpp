@@ -11,6 +11,7 @@
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/entry_id.hpp"
+#include "core/queries/settlement.hpp"
 #include "http/handlers/gathered_spans.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/merged_reports.hpp"
@@ -58,8 +59,8 @@ response naming_missing(response answer, shard_mask missing) {
   return answer;
 }
 
-// A report leaves out the shards that do not answer. `all`: what this node adds to it.
-response add_up(const shard_answers& answers, const request& now, json all = {}) {
+// A report leaves out the shards that do not answer. `all`: what this node adds to it. `complete` gets the merged report.
+response add_up(const shard_answers& answers, const request& now, json all = {}, void (*complete)(json&) = nullptr) {
   // An earlier attempt may have removed it from only some shards, and a node can lead only those of which it has a replica.
   const bool may_be_absent = now.verb == method::remove || now.path().ends_with("/lead");
   shard_mask unaffected;
@@ -78,6 +79,7 @@ response add_up(const shard_answers& answers, const request& now, json all = {})
     if (answers.size() > 1) name_shard(document, shard);
     all.is_null() ? void(all = document) : merge_reports(all, document);
   }
+  if (complete != nullptr) complete(all);
   return naming_missing(json_document(all), missing);
 }
 
@@ -95,6 +97,11 @@ operation_plan ask_each_shard(const site& s, node_request asked, std::function<r
 operation_plan add_up_shards(const site& s, const request& r, json own = {}) {
   return ask_each_shard(s, asked_by(r, base_url(r, {})),
                         [own = std::move(own)](const shard_answers& answers, const request& now) { return add_up(answers, now, own); });
+}
+
+operation_plan list_losses_of_shards(const site& s, const request& r) {
+  return ask_each_shard(s, asked_by(r, {}),
+                        [](const shard_answers& answers, const request& now) { return add_up(answers, now, {}, join_open_items); });
 }
 
 // If only some shards fail, the response must still name what the others have changed.
@@ -232,6 +239,7 @@ action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& pa
     shard = entry_id::parse((*c)[2]).value_or(entry_id()).offset % s.shards.size();
   } else if (!s.shards.empty() && asked == nullptr && path.path.find("{id}") == std::string_view::npos) {
     if (path.answer == change_backlog) return change_backlog_in_shards(s, *c);
+    if (path.answer == list_losses) return list_losses_of_shards(s, r);
     return add_up_shards(s, r);
   }
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))

@@ -309,9 +309,12 @@ void add_book_schemas(json& all) {
 void add_loss_schemas(json& all) {
   const members id{"id", described(not_empty, "The aggregate with which the conversation began, such as order/10.")};
   const members reason{"reason", with(not_empty, "maxLength", 1000)};
+  const auto event = object({{{"aggregate", "type"}, text}, {"offset", number}, {"fields", json{{"type", "object"}}}});
   all["lossItem"] = object({id,
                             {{"at", "lostBy"}, text},
-                            {"aggregates", described(list_of(text), "They have steps that depend on lost ones.")},
+                            {"aggregates", described(list_of(text), "They have the surviving steps, or had the lost ones.")},
+                            {"fenced", described(list_of(text), "These aggregates take no command while the item is open.")},
+                            {"events", described(list_of(event), "The surviving events and messages, without their personal fields.")},
                             {"numbers", described(map_of(list_of(number)), "By book: the numbers that may not balance.")}},
                            {{"settlement", object({{"how", one_of({"resolved", "writtenOff"})}, {{"at", "by", "reason"}, text}})}});
   const members complete{"complete", described(boolean_schema, "False if a shard has more than 1,000 open items.")};

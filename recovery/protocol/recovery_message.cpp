@@ -2,64 +2,108 @@
 
 namespace crema::actors {
 
+namespace {
+
+template <class Items, class Put>
+void put_list(wire::writer& out, const Items& items, Put put) {
+  out.varint(items.size());
+  for (const auto& item : items) put(out, item);
+}
+
+template <class Items, class Read>
+void read_list(wire::reader& in, Items& into, Read read) {
+  for (auto left = in.varint(); left > 0; --left) into.insert(into.end(), read(in));
+}
+
+void put_sequence_range(wire::writer& out, const storage::sequence_range& range) {
+  out.varint(range.first);
+  out.varint(range.end);
+}
+storage::sequence_range read_sequence_range(wire::reader& in) { return {in.varint(), in.varint()}; }
+
+void put_meta_entry(wire::writer& out, const storage::meta_entry& entry) {
+  out.bytes(entry.first);
+  out.bytes(entry.second);
+}
+storage::meta_entry read_meta_entry(wire::reader& in) { return {std::string(in.bytes()), std::string(in.bytes())}; }
+
+void put_recovered_verdict(wire::writer& out, const recovered_verdict& v) {
+  storage::put_chain_id(out, v.chain);
+  out.varint(v.root);
+  storage::put_participants(out, v.participants);
+}
+recovered_verdict read_recovered_verdict(wire::reader& in) {
+  return {storage::read_chain_id(in), in.varint(), storage::read_participants(in)};
+}
+
+}  // namespace
+
 std::string greeting_reply::encode() const {
   std::string bytes;
   known.encode(bytes);
-  wire::put_varint(bytes, next_sequence);
-  return bytes;
+  wire::writer out;
+  out.varint(next_sequence);
+  put_list(out, lost, put_sequence_range);
+  return bytes.append(out.view());
 }
 
 greeting_reply greeting_reply::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  return {storage::lineage::decode(in), in.varint()};
+  greeting_reply m{storage::lineage::decode(in), in.varint()};
+  read_list(in, m.lost, read_sequence_range);
+  return m;
 }
 
 std::string recovery_inquiry::encode() const {
   wire::writer out;
+  out.byte(is_first);
   out.varint(fork);
   out.varint(position);
+  out.bytes(entries_after);
+  put_list(out, pending, storage::put_chain_id);
+  put_list(out, entries, put_meta_entry);
+  put_list(out, verdicts, put_recovered_verdict);
+  for (const auto& [shard, ranges] : lost_elsewhere) {
+    out.varint(shard);
+    put_list(out, ranges, put_sequence_range);
+  }
   return out.str();
 }
 
 recovery_inquiry recovery_inquiry::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  return {in.varint(), in.varint()};
+  recovery_inquiry m{in.byte() != 0, in.varint(), in.varint(), std::string(in.bytes())};
+  read_list(in, m.pending, storage::read_chain_id);
+  read_list(in, m.entries, read_meta_entry);
+  read_list(in, m.verdicts, read_recovered_verdict);
+  while (!in.done()) read_list(in, m.lost_elsewhere[static_cast<shard_id>(in.varint())], read_sequence_range);
+  return m;
 }
 
 std::string recovery_piece::encode() const {
   wire::writer out;
-  out.varint(next);
-  out.varint(verdicts.size());
-  for (const auto& [chain, sequence] : verdicts) {
-    storage::put_chain_id(out, chain);
-    out.varint(sequence);
-  }
-  out.varint(messages.size());
+  out.varint(position);
+  out.bytes(entries_after);
+  out.byte(has_more);
+  put_list(out, verdicts, put_recovered_verdict);
+  put_list(out, new_entries, put_meta_entry);
+  put_list(out, stored_entries, put_meta_entry);
   for (const auto& [context, encoded] : messages) {
     out.varint(to_number(context));
     out.bytes(encoded);
-  }
-  for (const auto& [key, item] : open_items) {
-    out.bytes(key);
-    out.bytes(item);
   }
   return out.str();
 }
 
 recovery_piece recovery_piece::decode(std::string_view bytes) {
   wire::reader in(bytes);
-  recovery_piece m{in.varint()};
-  for (auto left = in.varint(); left > 0; --left) {
-    const auto chain = storage::read_chain_id(in);
-    m.verdicts.emplace_back(chain, in.varint());
-  }
-  for (auto left = in.varint(); left > 0; --left) {
+  recovery_piece m{in.varint(), std::string(in.bytes()), in.byte() != 0};
+  read_list(in, m.verdicts, read_recovered_verdict);
+  read_list(in, m.new_entries, read_meta_entry);
+  read_list(in, m.stored_entries, read_meta_entry);
+  while (!in.done()) {
     const auto context = static_cast<stored_id>(in.varint());
     m.messages.emplace(context, in.bytes());
-  }
-  while (!in.done()) {
-    const auto key = in.bytes();
-    m.open_items.emplace_back(key, in.bytes());
   }
   return m;
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,13 +11,16 @@
 
 #include "actors/network/requests/message_kind.hpp"
 #include "recovery/tables/lineage.hpp"
+#include "recovery/tables/lost_records.hpp"
+#include "recovery/tables/open_items.hpp"
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
 
 struct greeting_reply {
-  storage::lineage known{};         ///< what the responder knows of the shard that has greeted it
-  std::uint64_t next_sequence = 0;  ///< the end of the responder's journal
+  storage::lineage known{};                     ///< what the responder knows of the shard that has greeted it
+  std::uint64_t next_sequence = 0;              ///< the end of the responder's journal
+  std::vector<storage::sequence_range> lost{};  ///< the records that the responder has lost itself
 
   std::string encode() const;
   /// Throws decode_error.
@@ -32,12 +36,22 @@ struct shard_greeting {
   static shard_greeting decode(std::string_view /*bytes*/) { return {}; }
 };
 
+/// How a transaction across shards has ended.
+struct recovered_verdict {
+  storage::chain_id chain;
+  std::uint64_t root = 0;  ///< the sequence of its root's record; 0: a step is lost, so the pending steps must be dropped
+  std::vector<storage::participant> participants{};
+};
+
 /// What a part of a partner's journal says about the records that a shard has lost.
 struct recovery_piece {
-  std::uint64_t next = 0;                                               ///< where the following piece begins; 0: there is none
-  std::vector<std::pair<storage::chain_id, std::uint64_t>> verdicts{};  ///< committed chains, with the sequences of their roots
-  std::map<stored_id, std::string> messages{};                          ///< delivered after the fork, by context: encode_message() of each
-  std::vector<std::pair<std::string, std::string>> open_items{};        ///< see storage::open_item_entries()
+  std::uint64_t position = 0;                         ///< where the following piece begins
+  std::string entries_after{};                        ///< likewise, among the partner's stored entries
+  bool has_more = false;                              ///< in either
+  std::vector<recovered_verdict> verdicts{};          ///< of the inquiry's `pending` chains, and of committed chains whose roots are lost
+  std::map<stored_id, std::string> messages{};        ///< delivered after the fork, by context: encode_message() of each
+  std::vector<storage::meta_entry> new_entries{};     ///< of open items
+  std::vector<storage::meta_entry> stored_entries{};  ///< from earlier losses, which fence aggregates of the recovering shard
 
   std::string encode() const;
   /// Throws decode_error.
@@ -49,8 +63,16 @@ struct recovery_inquiry {
   static constexpr auto kind = message_kind::read_lost_records;
   using response = recovery_piece;
 
-  std::uint64_t fork = 0;      ///< the partner depends on lost records from this sequence on
-  std::uint64_t position = 0;  ///< where the piece begins in the partner's journal
+  bool is_first = true;
+  std::uint64_t fork = 0;                 ///< the partner depends on lost records from this sequence on
+  std::uint64_t position = 0;             ///< where the piece begins in the partner's journal
+  std::string entries_after{};            ///< and among its stored entries
+  std::set<storage::chain_id> pending{};  ///< these chains have their roots in the partner, and pending steps in the recovering shard
+  std::map<shard_id, std::vector<storage::sequence_range>> lost_elsewhere{};  ///< what further shards have lost
+
+  // The partner takes these before it reads its journal.
+  std::vector<storage::meta_entry> entries{};  ///< of open items that may fence its aggregates
+  std::vector<recovered_verdict> verdicts{};   ///< of committed chains whose roots are lost
 
   std::string encode() const;
   /// Throws decode_error.

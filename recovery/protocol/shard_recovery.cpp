@@ -1,8 +1,10 @@
 #include "recovery/protocol/shard_recovery.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "actors/messaging/arrivals.hpp"
@@ -10,6 +12,7 @@
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/declaration/microservices.hpp"
+#include "recovery/protocol/lost_record_search.hpp"
 #include "recovery/protocol/recovery_message.hpp"
 #include "recovery/tables/lost_records.hpp"
 #include "recovery/tables/open_items.hpp"
@@ -18,7 +21,6 @@ namespace crema::actors {
 
 namespace {
 
-constexpr std::size_t records_per_recovery_piece = 2000;
 // Margins for what clients have seen, and no partner.
 constexpr std::uint64_t sequences_skipped = 10'000'000, numbers_skipped = 1000;
 
@@ -28,8 +30,26 @@ struct inquiry_is_answerable {
 };
 struct piece_is_recorded {
   shard_id from = 0;
-  std::uint64_t position = 0, next = 0;
+  std::uint64_t round = 0;
+  std::shared_ptr<const recovery_piece> piece;
 };
+
+// The second step, with one partner. It has one open inquiry at a time.
+struct partner_exchange {
+  recovery_inquiry inquiry;
+  std::uint64_t round = 0;  // counts the inquiries
+  bool is_open = false, has_more = true;
+  std::deque<storage::meta_entry> entries;  // for later inquiries, like the verdicts
+  std::deque<recovered_verdict> verdicts;
+};
+
+template <class T>
+std::vector<T> take_for_inquiry(std::deque<T>& queue) {
+  const auto end = queue.begin() + static_cast<std::ptrdiff_t>(std::min(queue.size(), records_per_recovery_piece));
+  std::vector<T> taken(std::make_move_iterator(queue.begin()), std::make_move_iterator(end));
+  queue.erase(queue.begin(), end);
+  return taken;
+}
 
 class shard_recovery : public base_actor {
  public:
@@ -39,7 +59,8 @@ class shard_recovery : public base_actor {
     shared_.partners.is_recovering() ? void(shared_.journal.after_durable(this, recovery_is_on_disk{})) : greet_all({});
     return handle(
         [this](const incoming<shard_greeting>& m) {
-          m.respond({shared_.partners.known_of(m.from), shared_.journal.next_sequence()});
+          m.respond(
+              {shared_.partners.known_of(m.from), shared_.journal.next_sequence(), storage::read_lost_records(*shared_.store.read())});
         },
         [this](response_to<shard_greeting>& reply) {
           if (greetings_.accept(reply)) take_reply(reply.from, std::move(reply.what));
@@ -47,8 +68,7 @@ class shard_recovery : public base_actor {
         [this](greet_partner m) {
           if (!pending_ || !greetings_.is_open(m.which)) greetings_.send(m.which, {});
         },
-        [this](recovery_is_on_disk) { continue_recovery(); },
-        [this](const incoming<recovery_inquiry>& m) { shared_.journal.after_durable(this, inquiry_is_answerable{m}); },
+        [this](recovery_is_on_disk) { continue_recovery(); }, [this](const incoming<recovery_inquiry>& m) { take_inquiry(m); },
         [this](const inquiry_is_answerable& m) { send_piece(m.inquiry); },
         [this](response_to<recovery_inquiry>& piece) {
           if (inquiries_.accept(piece)) take_piece(piece.from, std::move(piece.what));
@@ -75,21 +95,12 @@ class shard_recovery : public base_actor {
     const auto now = shared_.store.read();
     pending_ = storage::pending_recovery::read(*now);
     if (!pending_) return;
-    if (pending_->forks.empty()) return greet_all(partner_shards::recovery_purpose);
-    const auto open = storage::read_open_records(*now, shared_.types);
-    for (shard_id partner = 0; partner < place_.shards; ++partner) {
-      if (partner == place_.shard) continue;
-      auto& position = positions_[partner] = pending_->forks.at(partner);
-      for (const auto& r : open)  // a root follows the intents of its chain
-        if (r->intent && r->intent->chain && r->intent->chain->shard == partner) position = std::min(position, r->sequence);
-      inquiries_.send(partner, inquiry_for(partner), partner_shards::recovery_purpose);
-    }
+    replies_.size() + 1 == place_.shards ? begin_exchanges(*now) : greet_all(partner_shards::recovery_purpose);
   }
 
   void take_reply(shard_id from, greeting_reply reply) {
-    if (!pending_ || !pending_->forks.empty()) return;
-    replies_.insert_or_assign(from, std::move(reply));
-    if (replies_.size() + 1 == place_.shards) resume_journal();
+    if (!pending_ || !replies_.try_emplace(from, std::move(reply)).second || replies_.size() + 1 < place_.shards) return;
+    pending_->forks.empty() ? resume_journal() : begin_exchanges(*shared_.store.read());
   }
 
   // A reverted shard may have written records before it was noticed. Then a partner knows other ones under the same sequences.
@@ -140,49 +151,105 @@ class shard_recovery : public base_actor {
     for (bool there = at->seek(storage::outbox_key({where, {fork, 0}}, shared_.types)); there && at->key().starts_with(prefix);
          there = at->next()) {
       const auto& ref = r->consumed.emplace_back(storage::parse_outbox_key(at->key(), shared_.types));
-      r->messages.push_back(sent_message(*now, ref));
+      r->messages.push_back(read_sent_message(*now, ref, shared_.types));
     }
     return r->messages.empty() ? nullptr : r;
   }
 
-  storage::stored_message sent_message(const storage::snapshot& now, const storage::outbox_ref& ref) const {
-    const auto sender = storage::read_record(now, ref.id.sequence, shared_.types);
-    if (!sender) throw storage::storage_error(storage::storage_errc::corrupt, "record " + std::to_string(ref.id.sequence) + " is missing");
-    return sender->messages.at(ref.id.index - 1);
+  void begin_exchanges(const storage::snapshot& now) {
+    assert_that(!pending_->forks.empty() && exchanges_.empty(), "the partners are asked once, and after the journal has resumed");
+    const auto open = storage::read_open_records(now, shared_.types);
+    for (const auto& [partner, reply] : replies_) {
+      auto& inquiry = exchanges_[partner].inquiry;
+      inquiry.position = inquiry.fork = pending_->forks.at(partner);
+      for (const auto& r : open) {
+        if (!r->intent || !r->intent->chain || r->intent->chain->shard != partner) continue;
+        inquiry.pending.insert(*r->intent->chain);
+        inquiry.position = std::min(inquiry.position, r->sequence);  // a root follows the intents of its chain
+      }
+      for (const auto& [other, its_reply] : replies_)
+        if (other != partner && !its_reply.lost.empty()) inquiry.lost_elsewhere[other] = its_reply.lost;
+    }
+    inquire();
   }
 
-  recovery_inquiry inquiry_for(shard_id to) const { return {pending_->forks.at(to), positions_.at(to)}; }
+  // A partner that has recorded steps for a verdict has new entries, so even one whose journal had ended is asked again.
+  void inquire() {
+    for (auto& [partner, e] : exchanges_) {
+      if (e.is_open || (!e.has_more && e.entries.empty() && e.verdicts.empty())) continue;
+      e.is_open = true;
+      e.inquiry.is_first = ++e.round == 1;
+      e.inquiry.entries = take_for_inquiry(e.entries);
+      // The fences come first: a client that could retry its request must not see the aggregates unlocked.
+      e.inquiry.verdicts = e.entries.empty() ? take_for_inquiry(e.verdicts) : std::vector<recovered_verdict>();
+      inquiries_.send(partner, e.inquiry, partner_shards::recovery_purpose);
+    }
+    if (std::ranges::none_of(exchanges_, [](const auto& e) { return e.second.is_open; })) finish();
+  }
 
-  bool awaits(shard_id from, std::uint64_t position) const { return positions_.contains(from) && positions_.at(from) == position; }
-
-  // Some parts of a piece can be refused for now. So the same piece is polled, until advance() finds it recorded.
-  void take_piece(shard_id from, recovery_piece piece) {
-    inquiries_.poll(from, inquiry_for(from), partner_shards::recovery_purpose);
-    for (const auto& [chain, root] : piece.verdicts)
-      if (!shared_.transactions.carry_out(chain, storage::record_ref{from, root})) return;
-    const auto one_part_done = [left = std::make_shared<std::atomic<std::size_t>>(piece.messages.size() + 1),
+  // The arrivals can drop a batch while they start. So the same piece is polled, until advance() finds it recorded.
+  void take_piece(shard_id from, recovery_piece received) {
+    const auto piece = std::make_shared<const recovery_piece>(std::move(received));
+    const auto& exchange = exchanges_.at(from);
+    inquiries_.poll(from, exchange.inquiry, partner_shards::recovery_purpose);
+    const auto one_part_done = [left = std::make_shared<std::atomic<std::size_t>>(piece->messages.size() + 1),
                                 self = caf::actor_cast<caf::actor>(this),
-                                done = piece_is_recorded{from, positions_.at(from), piece.next}](auto&&...) {
+                                done = piece_is_recorded{from, exchange.round, piece}](auto&&...) {
       if (--*left == 0) send_to(self, done);
     };
-    for (auto& [context, messages] : piece.messages)
-      send_to(shared_.directory.arrivals.get(), incoming_batch{from, {context, std::move(messages)}, one_part_done, true});
+    for (const auto& [context, messages] : piece->messages)
+      send_to(shared_.directory.arrivals.get(), incoming_batch{from, {context, messages}, one_part_done, true});
     append_request items{.on_durable = {one_part_done}};
-    for (auto& item : piece.open_items) items.derived.meta.push_back(std::move(item));
+    shared_.open_items.change(piece->new_entries, items);
+    shared_.open_items.change(piece->stored_entries, items);
     shared_.journal.append(std::move(items));
   }
 
   void advance(const piece_is_recorded& m) {
-    if (!awaits(m.from, m.position)) return;
-    if (m.next != 0) {
-      positions_[m.from] = m.next;
-      return inquiries_.send(m.from, inquiry_for(m.from), partner_shards::recovery_purpose);
-    }
-    positions_.erase(m.from);
+    const auto at = exchanges_.find(m.from);
+    if (at == exchanges_.end() || !at->second.is_open || at->second.round != m.round) return;
     inquiries_.cancel(m.from);
-    if (!positions_.empty()) return;
+    auto& exchange = at->second;
+    exchange.is_open = false;
+    exchange.has_more = m.piece->has_more;
+    exchange.inquiry.position = m.piece->position;
+    exchange.inquiry.entries_after = m.piece->entries_after;
+    for (const auto& entry : m.piece->new_entries) pass_on(entry);
+    for (const auto& verdict : m.piece->verdicts)
+      verdict.chain.shard == place_.shard ? pass_on(verdict, m.from) : verdicts_.push_back(verdict);
+    inquire();
+  }
+
+  void pass_on(const storage::meta_entry& entry) {
+    const auto item = storage::loss_item::decode(entry.second);
+    for (auto& [partner, exchange] : exchanges_)
+      if (item.breaks_transaction() && item.fences_in({partner, place_.shards}, shared_.system)) exchange.entries.push_back(entry);
+  }
+
+  // Otherwise this shard would later answer that it does not know the chain, and the partners that still wait would drop their steps.
+  void pass_on(const recovered_verdict& verdict, shard_id recorded_by) {
+    if (!passed_on_.insert(verdict.chain).second) return;
+    for (auto& [partner, exchange] : exchanges_) {
+      const auto is_there = [shard = partner](const storage::participant& p) { return p.intent.shard == shard; };
+      if (partner != recorded_by && std::ranges::any_of(verdict.participants, is_there)) exchange.verdicts.push_back(verdict);
+    }
+  }
+
+  // Returns false if the journal refuses.
+  bool carry_out(const recovered_verdict& v) const {
+    const auto root = v.root != 0 ? std::optional(storage::record_ref{v.chain.shard, v.root}) : std::nullopt;
+    return shared_.transactions.carry_out(v.chain, root, v.participants);
+  }
+
+  // The pending steps end only now, when it is known which of their messages have arrived before.
+  void finish() {
     assert_that(pending_ && !pending_->forks.empty(), "a recovery ends only after its journal has resumed");
+    std::ranges::sort(verdicts_, {}, &recovered_verdict::root);
+    if (!std::ranges::all_of(verdicts_, std::bind_front(&shard_recovery::carry_out, this))) return quit();
     pending_.reset();
+    exchanges_.clear();
+    verdicts_.clear();
+    passed_on_.clear();
     append_request done{.on_durable = {[shared = shared_, resumed_at = storage::end_of_lost_records(*shared_.store.read())] {
                           shared.transactions.begin_epoch();
                           shared.partners.end_recovery(resumed_at);
@@ -194,39 +261,26 @@ class shard_recovery : public base_actor {
     shared_.journal.append(std::move(done));
   }
 
-  // As its partner
+  // As its partner. Without an answer, the recovering shard asks again, and reports that it waits for this one.
 
-  // Without an answer, the recovering shard reports that it waits for this one.
-  void send_piece(const incoming<recovery_inquiry>& inquiry) const try {
-    recovery_piece piece;
-    const auto now = shared_.store.read();
-    storage::journal_follower log(shared_.types, inquiry.what.position);
-    auto left = records_per_recovery_piece;
-    const bool has_ended = log.scan(*now, [&](const storage::raw_record& raw) {
-      if (left == 0) return false;
-      const auto r = storage::decode_body(raw.sequence, raw.partition, raw.body, shared_.types);
-      left -= std::min(left, 1 + r.consumed.size());
-      add_to_piece(piece, *now, r, {inquiry.from, inquiry.what.fork});
-      return true;
-    });
-    piece.next = has_ended ? 0 : log.position();
-    inquiry.respond(std::move(piece));
-  } catch (const std::exception& e) {
-    telemetry::log(telemetry::level::error, "cannot read the journal for a recovering shard", {{"error", e.what()}});
+  void take_inquiry(const incoming<recovery_inquiry>& m) {
+    // If this shard is recovering, too, it can record no step before its journal has resumed.
+    const auto own = m.what.verdicts.empty() ? std::nullopt : storage::pending_recovery::read(*shared_.store.read());
+    if (own && own->forks.empty()) return;
+    // A chain that committed after the search could have a lost step, and nobody would notice.
+    if (m.what.is_first) shared_.transactions.repeat_chains_across_shards();
+    append_request fences;
+    shared_.open_items.change(m.what.entries, fences);
+    shared_.journal.append(std::move(fences));
+    if (std::ranges::all_of(m.what.verdicts, std::bind_front(&shard_recovery::carry_out, this)))
+      shared_.journal.after_durable(this, inquiry_is_answerable{m});
   }
 
-  // A record follows those that it depends on. A relay's record, which has no messages, follows the arrival of those that it consumes.
-  void add_to_piece(recovery_piece& piece, const storage::snapshot& now, const storage::journal_record& r, storage::record_ref fork) const {
-    const auto is_kept = [&](const storage::record_ref& other) { return other.shard == fork.shard && other < fork; };
-    const auto is_lost = [&](const storage::record_ref& other) { return other.shard == fork.shard && other >= fork; };
-    if (r.verdict && std::ranges::any_of(r.partners, is_kept)) piece.verdicts.emplace_back(*r.verdict, r.sequence);
-    if (!r.intent && std::ranges::any_of(storage::dependencies_of(r), is_lost))
-      std::ranges::move(storage::open_item_entries(r, place_.shard, fork.shard, shared_.system), std::back_inserter(piece.open_items));
-    const bool is_old = milliseconds(shared_.time.wall().ms - r.at.ms) > repeated_notification_age_max;
-    for (const auto& ref : r.consumed)
-      if (r.messages.empty() && storage::destination_shard(ref.where) == fork.shard)
-        if (const auto sent = sent_message(now, ref); !is_old || sent.payload.as<notification>() == nullptr)
-          storage::encode_message(sent, piece.messages[shared_.types.contexts[ref.where.context]], shared_.types);
+  void send_piece(const incoming<recovery_inquiry>& inquiry) const try {
+    const lost_record_search search{shared_.system, shared_.types, place_, inquiry.from, inquiry.what, shared_.time.wall()};
+    inquiry.respond(search.next_piece(*shared_.store.read()));
+  } catch (const std::exception& e) {
+    telemetry::log(telemetry::level::error, "cannot read the journal for a recovering shard", {{"error", e.what()}});
   }
 
   const shard_recovery_dependencies shared_;
@@ -234,8 +288,10 @@ class shard_recovery : public base_actor {
   shard_requests<shard_greeting> greetings_{&shared_.network, address()};
   shard_requests<recovery_inquiry> inquiries_{&shared_.network, address()};
   std::optional<storage::pending_recovery> pending_;
-  std::map<shard_id, greeting_reply> replies_;   // in the first step
-  std::map<shard_id, std::uint64_t> positions_;  // in the second step: in the journals that have more
+  std::map<shard_id, greeting_reply> replies_;
+  std::map<shard_id, partner_exchange> exchanges_;
+  std::set<storage::chain_id> passed_on_;    // the chains whose roots this shard has lost
+  std::vector<recovered_verdict> verdicts_;  // for its own pending steps
 };
 
 }  // namespace

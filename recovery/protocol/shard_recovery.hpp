@@ -2,13 +2,15 @@
 // completes `crema recover`, which had only the shard's own data (docs/adr/0089):
 //
 //   1. Each partner replies with what it knows of this shard. The journal and all numbers resume beyond that.
-//   2. Each partner reads its journal from the loss on. It sends the messages and verdicts that it has already delivered, and an open item
-//      for each record that depends on a lost one.
+//   2. Each partner reads its journal from the loss on. It sends the messages and verdicts that it has already delivered, and an entry of
+//   an
+//      open item for each record that depends on a lost one. This shard passes on what other shards must know: the entries that fence
+//      their aggregates, and the transactions that have committed, although their roots are lost.
+//   3. This shard ends its pending steps. It records them if no step of their transaction is lost, and drops them otherwise.
 //
 // The other actors start afterwards. Each step can be repeated.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <vector>
 
@@ -19,9 +21,6 @@
 #include "recovery/protocol/partner_shards.hpp"
 
 namespace crema::actors {
-
-/// A lost notification is not sent again after this time: its receiver has probably got it, and it is stale otherwise.
-inline constexpr std::chrono::minutes repeated_notification_age_max{10};
 
 struct greet_partner {
   shard_id which = 0;
@@ -34,6 +33,7 @@ struct shard_recovery_dependencies : shard_dependencies {
   transaction_manager& transactions;
   actors::directory& directory;
   partner_shards& partners;
+  open_item_guard& open_items;
   request_endpoint& network;
   std::function<void()> on_recovered;  ///< called on any thread
 };

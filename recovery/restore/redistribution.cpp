@@ -155,7 +155,10 @@ class joined_shards {
       partner.root = {root.shard, root.sequence};
       root.partners.push_back({0, std::exchange(sequence, sequence + partner.width())});
     }
-    for (auto& r : records) take(std::move(r), give);
+    for (auto& r : records) {
+      r.participants.clear();  // they name intents, which the new journals do not have
+      take(std::move(r), give);
+    }
   }
 
   void take(journal_record r, const result_callback& give) {

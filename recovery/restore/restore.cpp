@@ -373,10 +373,11 @@ class conversion {
     constexpr timestamp end_of_time{std::numeric_limits<std::int64_t>::max()};
     for (shard_id old = 0; old < from_.size(); ++old)
       for (const auto& entry : losses_until(*from_[old]->read(), upto_.sequence ? report_.last_time : end_of_time))
-        restore_loss_entry(tx, entry, old, shard, change_.moves());
+        restore_loss_entry(tx, entry, old, {shard, change_.then}, change_.moves(), system_);
     for (const auto& found : from_.cut.inconsistencies)
       if (!upto_.sequence || found.offset <= *upto_.sequence)
-        for (const auto& entry : found.open_items) restore_loss_entry(tx, entry, found.lost_by, shard, change_.moves());
+        for (const auto& entry : found.open_items)
+          restore_loss_entry(tx, entry, found.lost_by, {shard, change_.then}, change_.moves(), system_);
   }
 
   void complete_report() {

@@ -53,11 +53,12 @@ void shorten(restore_cut& consistent, std::span<const store* const> shards, cons
     };
     if (lacking_in(consistent) != needed.end()) consistent.ends[shard] = std::min(consistent.ends[shard], r.sequence);
     if (r.sequence >= consistent.ends[shard] && !r.events.empty()) omitted.add(r.at);
-    const auto lost = lacking_in(all);
-    if (lost == needed.end()) continue;
+    if (lacking_in(all) == needed.end()) continue;
+    const auto lost = find_loss(r, [&](const record_ref& d) { return d.shard != shard && d.sequence >= all.ends.at(d.shard); });
+    if (!lost) continue;
     inconsistent.add(r.at);
     all.inconsistencies.push_back({log.offset_of(*next), describe_inconsistency(r, lost->shard, system), lost->shard,
-                                   open_item_entries(r, shard, lost->shard, system)});
+                                   open_item_entries(r, {shard, static_cast<shard_id>(shards.size())}, *lost, system)});
     const auto note = [&](const address& a) { all.last_numbers[a.context] = std::max(all.last_numbers[a.context], a.id); };
     note(r.correlation);
     if (r.intent) note(r.intent->root);

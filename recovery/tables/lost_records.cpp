@@ -1,5 +1,7 @@
 #include "recovery/tables/lost_records.hpp"
 
+#include <limits>
+
 #include "storage/layout/layout.hpp"
 
 namespace crema::storage {
@@ -9,6 +11,16 @@ namespace {
 constexpr std::string_view lost_records_prefix = "lost.records/";
 
 }  // namespace
+
+std::vector<sequence_range> read_lost_records(const snapshot& s) {
+  std::vector<sequence_range> all;
+  const auto at = s.open(table::meta);
+  for (bool there = at->seek(lost_records_prefix); there && at->key().starts_with(lost_records_prefix); there = at->next())
+    all.push_back({tail_number(at->value()), tail_number(at->key())});
+  if (const auto pending = pending_recovery::read(s); pending && pending->forks.empty())
+    all.push_back({pending->first_lost, std::numeric_limits<std::uint64_t>::max()});
+  return all;
+}
 
 void put_lost_records(transaction& tx, std::uint64_t first, std::uint64_t resumes_at) {
   tx.put(table::meta, std::string(lost_records_prefix) + number_key(resumes_at), number_key(first));

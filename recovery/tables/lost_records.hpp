@@ -9,6 +9,13 @@
 
 namespace crema::storage {
 
+struct sequence_range {
+  std::uint64_t first = 0, end = 0;
+  bool contains(std::uint64_t sequence) const noexcept { return first <= sequence && sequence < end; }
+};
+/// All records that the shard has lost. While its journal has not resumed, the last range has no end.
+std::vector<sequence_range> read_lost_records(const snapshot& s);
+
 /// The records from the sequence `first` on are lost, and the journal goes on at `resumes_at`. The caller commits.
 void put_lost_records(transaction& tx, std::uint64_t first, std::uint64_t resumes_at);
 /// Where the journal has last resumed; 0: it has lost nothing.

@@ -4,6 +4,8 @@
 
 #include "core/base/text/program_name.hpp"
 #include "core/declaration/microservices.hpp"
+#include "core/encoding/json.hpp"
+#include "core/values/nested.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
 
@@ -29,19 +31,37 @@ bool scan_losses(const snapshot& s, std::string_view prefix, Visit visit) {
 void put_loss_time(std::string& out, timestamp at) { wire::put_varint(out, wire::zigzag(at.ms)); }
 timestamp read_loss_time(wire::reader& in) { return {wire::unzigzag(in.varint())}; }
 
+void put_aggregate_id(std::string& out, const aggregate_id& a) {
+  wire::put_varint(out, to_number(a.first));
+  wire::put_varint(out, a.second);
+}
+aggregate_id read_aggregate_id(wire::reader& in) { return {static_cast<stored_id>(in.varint()), in.varint()}; }
+
 std::string encode_item(const loss_item& item) {
   std::string out;
   wire::put_bytes(out, item.id);
   put_loss_time(out, item.at);
   wire::put_bytes(out, item.lost_by);
+  wire::put_varint(out, static_cast<std::uint8_t>(item.lost));
+  put_aggregate_id(out, item.conversation);
   wire::put_varint(out, item.aggregates.size());
   for (const auto& name : item.aggregates) wire::put_bytes(out, name);
+  wire::put_varint(out, item.fenced.size());
+  for (const auto& aggregate : item.fenced) put_aggregate_id(out, aggregate);
+  wire::put_varint(out, item.events.size());
+  for (const auto& [offset, text] : item.events) {
+    wire::put_varint(out, offset);
+    wire::put_bytes(out, text);
+  }
   wire::put_varint(out, item.numbers.size());
   for (const auto& [book, numbers] : item.numbers) {
     wire::put_bytes(out, book);
     wire::put_varint(out, numbers.size());
     for (const auto number : numbers) wire::put_varint(out, number);
   }
+  wire::put_varint(out, item.message ? 1 : 0);
+  if (item.message)
+    for (const auto hash : {item.message->route, item.message->trace, item.message->content}) wire::put_fixed64(out, hash);
   if (!item.settlement) return out;
   wire::put_varint(out, item.settlement->is_written_off ? 1 : 0);
   put_loss_time(out, item.settlement->at);
@@ -50,19 +70,30 @@ std::string encode_item(const loss_item& item) {
   return out;
 }
 
-loss_item decode_item(std::string_view bytes) {
-  wire::reader in(bytes);
-  loss_item item{std::string(in.bytes()), read_loss_time(in), std::string(in.bytes())};
-  for (auto left = in.varint(); left > 0; --left) item.aggregates.emplace(in.bytes());
-  for (auto books = in.varint(); books > 0; --books) {
-    auto& numbers = item.numbers[std::string(in.bytes())];
-    for (auto left = in.varint(); left > 0; --left) numbers.insert(in.varint());
-  }
-  if (!in.done()) item.settlement = loss_settlement{in.varint() == 1, read_loss_time(in), std::string(in.bytes()), std::string(in.bytes())};
-  return item;
+const address& conversation_of_message(const stored_message& m) { return m.correlation.id != 0 ? m.correlation : m.from; }
+
+aggregate_id id_of(const address& a, const system_declaration& system) { return {system.contexts.at(a.context).id, a.id}; }
+
+const context_declaration* find_context(const system_declaration& system, stored_id id) {
+  const auto at = std::ranges::find(system.contexts, id, &context_declaration::id);
+  return at == system.contexts.end() ? nullptr : &*at;
 }
 
-const address& conversation_of_message(const stored_message& m) { return m.correlation.id != 0 ? m.correlation : m.from; }
+// The text of a notification or a call may quote personal data, so `shows_fields` is false for those.
+std::string describe_event(const std::string& aggregate, const value& event, bool shows_fields) {
+  std::string fields;
+  for (const auto& f : event.type().fields) {
+    bool is_shown = shows_fields && !f.hidden && !f.personal && !f.identifying;
+    for_each_field(f.parts, [&](const field_spec& part) { is_shown = is_shown && !part.personal && !part.identifying; });
+    if (!is_shown) continue;
+    append_json_text(fields.append(fields.empty() ? "" : ","), f.name);
+    fields.append(":").append(to_json_text(f, f.get(event.data())));
+  }
+  std::string text = R"({"aggregate":)";
+  append_json_text(text, aggregate);
+  append_json_text(text.append(R"(,"type":)"), event.type().name);
+  return text + R"(,"fields":{)" + fields + "}}";
+}
 
 // By book: the numbers under which the lost record, or this one, may have counted.
 std::map<std::string, std::set<std::uint64_t>> affected_numbers(const journal_record& r, const system_declaration& system) {
@@ -92,33 +123,118 @@ std::map<std::string, std::set<std::uint64_t>> affected_numbers(const journal_re
   return numbers;
 }
 
-meta_entry open_item_entry(const journal_record& r, shard_id holder, shard_id lost, const system_declaration& system) {
-  const auto name = [&](const address& a) { return system.contexts.at(a.context).name + (a.id == 0 ? "" : "/" + std::to_string(a.id)); };
-  const bool is_arrival = r.arrived_from && !r.messages.empty();
-  const auto id = name(is_arrival ? conversation_of_message(r.messages.front()) : r.correlation.id != 0 ? r.correlation : r.subject);
-  loss_item entry{.id = id, .at = r.at, .numbers = affected_numbers(r, system)};
-  if (is_arrival)
-    for (const auto& m : r.messages) entry.aggregates.insert(name(m.to));
-  else
-    entry.aggregates.insert(name(r.subject));
-  return {prefix_of_item(id) + number_key(lost) + number_key(holder) + number_key(r.sequence), encode_item(entry)};
+// For a step, or for an arrival with one message.
+loss_item item_of_record(const journal_record& r, shard_position holder, loss what, const system_declaration& system) {
+  const auto* const arrived = r.arrived_from ? &r.messages.front() : nullptr;
+  const auto conversation = id_of(arrived != nullptr      ? conversation_of_message(*arrived)
+                                  : r.correlation.id != 0 ? r.correlation
+                                                          : r.subject,
+                                  system);
+  loss_item item{name_of_aggregate(conversation, system), r.at, describe_shard(system, {what.shard, holder.shards}), what.part,
+                 conversation};
+  item.numbers = affected_numbers(r, system);
+
+  const auto subject = id_of(arrived != nullptr ? arrived->to : r.subject, system);
+  const auto subject_name = *item.aggregates.insert(name_of_aggregate(subject, system)).first;
+  const auto offset_of = [&](std::uint64_t event) { return (r.sequence + event) * holder.shards + holder.shard; };
+  for (std::uint64_t i = 0; i < r.events.size(); ++i) item.events.emplace(offset_of(i), describe_event(subject_name, r.events[i], true));
+  if (arrived != nullptr) {
+    item.events.emplace(offset_of(0), describe_event(subject_name, arrived->payload, !arrived->is_outbound()));
+    item.message = digest_of(*arrived, system);
+    item.fenced.insert(id_of(arrived->from, system));
+  } else if (item.breaks_transaction()) {
+    item.fenced.insert(subject);
+    for (const auto& p : r.participants) item.fenced.emplace(p.context, p.id);
+  }
+  std::erase_if(item.fenced, [](const aggregate_id& a) { return a.second == 0; });
+  for (const auto& aggregate : item.fenced) item.aggregates.insert(name_of_aggregate(aggregate, system));
+  return item;
 }
 
 }  // namespace
 
-std::vector<meta_entry> open_item_entries(const journal_record& r, shard_id holder, shard_id lost, const system_declaration& system) {
-  if (!r.arrived_from) return {open_item_entry(r, holder, lost, system)};
-  std::map<std::pair<std::uint16_t, std::uint64_t>, journal_record> parts;
-  for (const auto& m : r.messages) {
-    auto& part = parts[{conversation_of_message(m).context, conversation_of_message(m).id}];
+std::optional<loss> find_loss(const journal_record& r, const std::function<bool(const record_ref&)>& is_lost) {
+  if (r.root && is_lost(*r.root)) return loss{r.root->shard, lost_part::root};
+  for (const auto& p : r.participants)
+    if (p.intent.sequence != 0 && is_lost(p.intent)) return loss{p.intent.shard, lost_part::step};
+  for (const auto& partner : r.partners)
+    if (is_lost(partner)) return loss{partner.shard, lost_part::step};
+  for (const auto& other : dependencies_of(r))
+    if (is_lost(other)) return loss{other.shard, r.arrived_from ? lost_part::sender : lost_part::cause};
+  return std::nullopt;
+}
+
+// A step that runs again allocates other numbers, so a key, or the parent's conversation, stands for such a number.
+message_digest digest_of(const stored_message& m, const system_declaration& system) {
+  wire::writer route, content;
+  const auto conversation = id_of(conversation_of_message(m), system);
+  route.varint(to_number(conversation.first));
+  route.varint(conversation.second);
+  for (const auto* const a : {&m.from, &m.to}) {
+    const auto& context = system.contexts.at(a->context);
+    route.varint(to_number(context.id));
+    route.varint(context.parent || !a->key.empty() ? 0 : a->id);
+    route.bytes(a->key);
+  }
+  route.bytes(m.payload.type().stored_name);
+  encode_value(m.payload, content);
+  return {checksum(route.view(), 0), checksum(as_bytes(m.trace.trace_id), 0), checksum(content.view(), 0)};
+}
+
+bool loss_item::fences_in(shard_position shard, const system_declaration& system) const {
+  return std::ranges::any_of(fenced, [&](const aggregate_id& a) {
+    const auto* const context = find_context(system, a.first);
+    return context == nullptr || context->microservice.shards(shard.shards).contains(shard.shard);
+  });
+}
+
+loss_item loss_item::decode(std::string_view bytes) {
+  wire::reader in(bytes);
+  loss_item item{std::string(in.bytes()), read_loss_time(in), std::string(in.bytes()), static_cast<lost_part>(in.varint()),
+                 read_aggregate_id(in)};
+  for (auto left = in.varint(); left > 0; --left) item.aggregates.emplace(in.bytes());
+  for (auto left = in.varint(); left > 0; --left) item.fenced.insert(read_aggregate_id(in));
+  for (auto left = in.varint(); left > 0; --left) item.events.insert({in.varint(), std::string(in.bytes())});
+  for (auto books = in.varint(); books > 0; --books) {
+    auto& numbers = item.numbers[std::string(in.bytes())];
+    for (auto left = in.varint(); left > 0; --left) numbers.insert(in.varint());
+  }
+  if (in.varint() != 0) item.message = message_digest{in.fixed64(), in.fixed64(), in.fixed64()};
+  if (!in.done()) item.settlement = loss_settlement{in.varint() == 1, read_loss_time(in), std::string(in.bytes()), std::string(in.bytes())};
+  return item;
+}
+
+std::string name_of_aggregate(const aggregate_id& aggregate, const system_declaration& system) {
+  const auto* const context = find_context(system, aggregate.first);
+  const auto name = context != nullptr ? context->name : "context-" + std::to_string(to_number(aggregate.first));
+  return aggregate.second == 0 ? name : name + "/" + std::to_string(aggregate.second);
+}
+
+std::vector<meta_entry> open_item_entries(const journal_record& r, shard_position holder, loss what, const system_declaration& system) {
+  std::vector<meta_entry> entries;
+  const auto add = [&](const journal_record& part) {
+    const auto item = item_of_record(part, holder, what, system);
+    const auto suffix = number_key(what.shard) + number_key(holder.shard) + number_key(r.sequence) + number_key(entries.size());
+    entries.emplace_back(prefix_of_item(item.id) + suffix, encode_item(item));
+  };
+  if (!r.arrived_from) add(r);
+  for (std::size_t i = 0; r.arrived_from && i < r.messages.size(); ++i) {
+    journal_record part;
     part.sequence = r.sequence;
     part.at = r.at;
     part.arrived_from = r.arrived_from;
-    part.messages.push_back(m);
+    part.messages = {r.messages[i]};
+    add(part);
   }
+  return entries;
+}
+
+std::vector<meta_entry> read_open_item_entries(const snapshot& s, const std::string& after, std::size_t count_max) {
   std::vector<meta_entry> entries;
-  entries.reserve(parts.size());
-  for (const auto& [conversation, part] : parts) entries.push_back(open_item_entry(part, holder, lost, system));
+  const auto at = s.open(table::meta);
+  for (bool there = at->seek(after.empty() ? std::string(open_items_prefix) : after + '\0');
+       there && at->key().starts_with(open_items_prefix) && entries.size() < count_max; there = at->next())
+    entries.emplace_back(at->key(), at->value());
   return entries;
 }
 
@@ -129,11 +245,12 @@ bool has_open_items(const snapshot& s) {
 
 std::string describe_open_items() { return with_program_name("A loss of records has left open items; see 'crema losses list'."); }
 
-open_item_list read_open_items(const snapshot& s, const system_declaration& system, const std::string& id) {
+open_item_list read_open_items(const snapshot& s, const std::string& id) {
   std::vector<loss_item> items;
   const auto prefix = id.empty() ? std::string(open_items_prefix) : prefix_of_item(id);
   const bool is_complete = scan_losses(s, prefix, [&](std::string_view, std::string_view bytes) {
-    auto entry = decode_item(bytes);
+    auto entry = loss_item::decode(bytes);
+    entry.message.reset();
     if (items.empty() || items.back().id != entry.id) {
       if (items.size() == losses_listed_max) return false;
       items.push_back(std::move(entry));
@@ -141,12 +258,13 @@ open_item_list read_open_items(const snapshot& s, const system_declaration& syst
     }
     auto& item = items.back();
     item.at = std::min(item.at, entry.at);
+    item.lost = std::max(item.lost, entry.lost);
     item.aggregates.merge(entry.aggregates);
+    item.fenced.merge(entry.fenced);
+    item.events.merge(entry.events);
     for (auto& [book, numbers] : entry.numbers) item.numbers[book].merge(numbers);
     return true;
   });
-  for (const auto here = describe_shard(system, read_shard_position(s)); auto& item : items)
-    if (item.lost_by.empty()) item.lost_by = here;
   std::ranges::stable_sort(items, {}, [](const loss_item& item) { return item.at.ms; });
   return {std::move(items), is_complete};
 }
@@ -154,21 +272,20 @@ open_item_list read_open_items(const snapshot& s, const system_declaration& syst
 std::vector<loss_item> read_settled_items(const snapshot& s) {
   std::vector<loss_item> all;
   scan_losses(s, settlements_prefix, [&](std::string_view, std::string_view bytes) {
-    all.push_back(decode_item(bytes));
+    all.push_back(loss_item::decode(bytes));
     return all.size() < losses_listed_max;
   });
   return all;
 }
 
-std::vector<meta_entry> close_open_item(const snapshot& s, const system_declaration& system, const std::string& id,
-                                        const loss_settlement& settlement) {
+std::vector<meta_entry> close_open_item(const snapshot& s, const std::string& id, const loss_settlement& settlement) {
   std::vector<meta_entry> changes;
   scan_losses(s, prefix_of_item(id), [&](std::string_view key, std::string_view) {
     changes.emplace_back(key, "");
     return true;
   });
   if (changes.empty()) return changes;
-  auto item = read_open_items(s, system, id).items.front();
+  auto item = read_open_items(s, id).items.front();
   item.settlement = settlement;
   const auto newest_first = number_key(~static_cast<std::uint64_t>(settlement.at.ms));
   changes.emplace_back(std::string(settlements_prefix) + newest_first + number_key(read_shard_position(s).shard) + id, encode_item(item));
@@ -199,7 +316,7 @@ std::vector<meta_entry> losses_until(const snapshot& from, timestamp until) {
   std::vector<meta_entry> kept;
   for (const auto prefix : {open_items_prefix, settlements_prefix})
     scan_losses(from, prefix, [&](std::string_view key, std::string_view bytes) {
-      auto item = decode_item(bytes);
+      auto item = loss_item::decode(bytes);
       if (until < item.at) return true;
       const bool is_open_again = item.settlement && until < item.settlement->at;
       if (is_open_again) item.settlement.reset();
@@ -213,15 +330,15 @@ std::vector<meta_entry> losses_until(const snapshot& from, timestamp until) {
   return kept;
 }
 
-void restore_loss_entry(transaction& tx, const meta_entry& entry, shard_id from, shard_id to, bool moves) {
+void restore_loss_entry(transaction& tx, const meta_entry& entry, shard_id from, shard_position to, bool moves,
+                        const system_declaration& system) {
   const auto& [key, bytes] = entry;
-  if (moves ? key.starts_with(accepted_prefix) : from == to) {
-    tx.put(table::meta, key, bytes);
-  } else if (moves && to == 0) {
-    auto item = decode_item(bytes);
-    if (item.lost_by.empty()) item.lost_by = "the former shard " + std::to_string(from);
-    tx.put(table::meta, key, encode_item(item));
+  bool belongs = moves ? to.shard == 0 || key.starts_with(accepted_prefix) : from == to.shard;
+  if (!belongs && key.starts_with(open_items_prefix)) {
+    const auto item = loss_item::decode(bytes);
+    belongs = (moves || item.breaks_transaction()) && item.fences_in(to, system);
   }
+  if (belongs) tx.put(table::meta, key, bytes);
 }
 
 }  // namespace crema::storage

@@ -4,10 +4,9 @@
 #include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
-#include "recovery/protocol/recovery_message.hpp"
-#include "recovery/protocol/shard_recovery.hpp"
-#include "recovery/tables/history.hpp"
+#include "recovery/protocol/lost_record_search.hpp"
 #include "tests/actors/club.hpp"
+#include "tests/actors/disk_image.hpp"
 #include "tests/actors/health.hpp"
 #include "tests/actors/stepped_shards.hpp"
 #include "tests/support/theater.hpp"
@@ -17,35 +16,6 @@ namespace crema::recovery_test {
 using namespace std::chrono_literals;
 
 namespace {
-
-using disk_image = std::map<std::pair<storage::table, std::string>, std::string>;
-
-disk_image image_of(testing::stepped_node& n) {
-  disk_image all;
-  const auto now = n.disk()->read();
-  for (std::size_t i = 0; i < storage::table_count; ++i)
-    for (const auto at = now->open(static_cast<storage::table>(i)); at->next();)
-      all.emplace(std::pair(static_cast<storage::table>(i), std::string(at->key())), at->value());
-  return all;
-}
-
-void put_back(testing::stepped_node& n, const disk_image& earlier) {
-  n.stop();
-  n.clock().advance(1ms);  // another run has another id
-  const auto present = image_of(n);
-  const auto tx = n.disk()->write();
-  for (const auto& [at, bytes] : present) tx->erase(at.first, at.second);
-  for (const auto& [at, bytes] : earlier) tx->put(at.first, at.second, bytes);
-  tx->commit();
-}
-
-void recover(testing::stepped_node& n) {
-  n.stop();
-  const auto tx = n.disk()->write();
-  storage::begin_recovery(*tx, static_cast<std::uint64_t>(n.clock().wall().ms), n.clock().wall());
-  tx->commit();
-  n.start();
-}
 
 bool drops_all(const testing::shard_message& /*b*/) { return true; }
 
@@ -219,7 +189,7 @@ TEST_CASE("recovery: given a partner that goes back to any moment of a chain, th
     recover(paying);
     c.wait(2s);
     CHECK(c.count("payment") == (commits == 0 ? 1U : 2U));
-    CHECK(c.open_items("payment").size() == (commits < 2 ? 1U : 0U));  // the drink has followed from the lost step
+    CHECK(c.open_items("payment").size() == (commits == 0 ? 1U : 0U));
     CHECK(c.count("drink") == 2);
     CHECK(paying.rows_in(storage::table::outbox) == 0);
   }

@@ -51,7 +51,7 @@ struct damaged_cafeteria : testing::stepped_shards {
     storage::journal_record r;
     r.at = now();
     r.subject = r.correlation = {last.system().context_named("order").index, order, {}};
-    const auto [key, entry] = storage::open_item_entries(r, 0, size() - 1, last.system()).at(0);
+    const auto [key, entry] = storage::open_item_entries(r, {0, size()}, {size() - 1}, last.system()).at(0);
     const auto tx = last.disk()->write();
     tx->put(storage::table::meta, key, entry);
     tx->commit();

@@ -115,6 +115,7 @@ export const refusedInKorean: Readonly<Record<string, string>> = {
   forbidden: "권한이 없습니다.",
   "not-found": "더 이상 존재하지 않습니다.",
   conflict: "지금 상태에서는 할 수 없습니다.",
+  fenced: "데이터 유실로 잠겨 있습니다. 운영자가 정리한 뒤 다시 시도하세요.",
   stale: "그사이 다른 사람이 변경했습니다. 다시 확인하세요.",
   "invalid-field": "값이 올바르지 않습니다.",
   "too-many-requests": "요청이 너무 많습니다. 잠시 후 다시 시도하세요.",

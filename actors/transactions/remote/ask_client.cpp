@@ -146,7 +146,7 @@ class ask_client : public base_actor {
   void send_verdicts(std::optional<storage::chain_id> only) {
     const auto all = shared_.transactions.unconfirmed_verdicts(only);
     for (const auto& v : all)
-      if (only || v.sequence < resends_before_) queue_for_each(v.shards, {kind::commit, v.id, v.sequence});
+      if (only || v.sequence < resends_before_) queue_for_each(v.shards, {kind::commit, v.id, v.sequence, {}, 0, v.participants});
     if (!only) resends_before_ = shared_.journal.durable();
     if (all.empty() || resend_verdicts_at_ms_ != never_armed) return;
     resend_verdicts_at_ms_ = shared_.time.steady_ms() + resend_after.count();

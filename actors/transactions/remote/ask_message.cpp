@@ -7,8 +7,7 @@ namespace crema::actors {
 
 namespace {
 
-template <class Refs>
-void put_record_refs(wire::writer& out, const Refs& refs) {
+void put_record_refs(wire::writer& out, const std::vector<storage::record_ref>& refs) {
   out.varint(refs.size());
   for (const auto& ref : refs) {
     out.varint(ref.shard);
@@ -16,10 +15,8 @@ void put_record_refs(wire::writer& out, const Refs& refs) {
   }
 }
 
-template <class Refs>
-void read_record_refs(wire::reader& in, Refs& into) {
-  for (auto left = in.varint(); left > 0; --left)
-    into.insert(into.end(), storage::record_ref{static_cast<shard_id>(in.varint()), in.varint()});
+void read_record_refs(wire::reader& in, std::vector<storage::record_ref>& into) {
+  for (auto left = in.varint(); left > 0; --left) into.push_back({static_cast<shard_id>(in.varint()), in.varint()});
 }
 
 void put_age(wire::writer& out, const chain_age& age) {
@@ -113,7 +110,7 @@ chain_head decode_ask(std::string_view body, const type_catalog& types, delivery
 
 std::string encode_reply(const ask_reply& reply, const remote_work& work, const type_catalog& types) {
   wire::writer out;
-  put_record_refs(out, work.intents);
+  storage::put_participants(out, {work.intents.begin(), work.intents.end()});
   out.varint(work.reads.size());
   for (const auto& read : work.reads) {
     out.varint(read.shard);
@@ -135,7 +132,7 @@ std::string encode_reply(const ask_reply& reply, const remote_work& work, const 
 
 ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_work& work) {
   wire::reader in(body);
-  read_record_refs(in, work.intents);
+  for (const auto& p : storage::read_participants(in)) work.intents.insert(p);
   for (auto left = in.varint(); left > 0; --left)
     work.reads.push_back(
         {static_cast<shard_id>(in.varint()), static_cast<std::int64_t>(in.fixed64()), index_of_context(types, in.varint())});
@@ -145,6 +142,17 @@ ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_
   read_record_refs(in, reply.causes);
   reply.marked = in.byte() != 0;
   return reply;
+}
+
+std::string encode_participants(const std::vector<storage::participant>& all) {
+  wire::writer out;
+  storage::put_participants(out, all);
+  return out.str();
+}
+
+std::vector<storage::participant> decode_participants(std::string_view body) {
+  wire::reader in(body);
+  return storage::read_participants(in);
 }
 
 std::string encode_waits(const decision_waits& waits, const type_catalog& types) {

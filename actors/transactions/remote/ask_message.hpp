@@ -27,7 +27,7 @@ struct ask_message {
     reply = 3,        ///< to `ask`
     retry = 4,        ///< this ask will get no reply, and its chain must run again. `number`: the epoch of the server's mark
     inquiry = 5,      ///< `chain` has not ended here. `number`: 1 if it has waited for a lock. The body has its decision_waits
-    commit = 6,       ///< of `chain`. `number`: the sequence of its root's record
+    commit = 6,       ///< of `chain`. `number`: the sequence of its root's record. The body has its participants
     committed = 7,    ///< the server has durably recorded the steps of `chain`
     early_reply = 8,  ///< to a nested `ask`, before the intents are durable. It is no vote: the reply follows
     undecided = 9,    ///< to an inquiry: the coordinator still knows `chain`
@@ -100,6 +100,11 @@ chain_head decode_ask(std::string_view body, const type_catalog& types, delivery
 std::string encode_reply(const ask_reply& reply, const remote_work& work, const type_catalog& types);
 /// Throws decode_error.
 ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_work& work);
+
+/// The body of a commit.
+std::string encode_participants(const std::vector<storage::participant>& all);
+/// Throws decode_error.
+std::vector<storage::participant> decode_participants(std::string_view body);
 
 /// The body of an inquiry.
 std::string encode_waits(const decision_waits& waits, const type_catalog& types);

@@ -214,7 +214,7 @@ class ask_server : public base_actor {
 
   // Its root sends the verdict again until it is confirmed.
   void commit(const ask_message::item& item) try {
-    if (shared_.transactions.carry_out(item.chain, storage::record_ref{item.chain.shard, item.number}))
+    if (shared_.transactions.carry_out(item.chain, storage::record_ref{item.chain.shard, item.number}, decode_participants(item.body)))
       reply_when_durable({item.chain.shard, {kind::committed, item.chain}});
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a step of a committed chain cannot be recorded, and is retried", {{"error", e.what()}});

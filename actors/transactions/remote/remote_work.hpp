@@ -20,7 +20,7 @@ struct remote_work {
   /// FROZEN: these bits pass between shards.
   static constexpr std::uint8_t reads_snapshot = 1, changes_reference_data = 2;
 
-  std::set<storage::record_ref> intents = {};
+  std::set<storage::participant> intents = {};
   std::vector<remote_read> reads = {};
   /// What any decision has done with reference data. A transaction with both bits must run again, and lock what it looks up.
   std::uint8_t reference_use = 0;

@@ -13,6 +13,7 @@
 #include "actors/journal/record_clock.hpp"
 #include "actors/journal/shard_dependencies.hpp"
 #include "actors/reference/reference_data.hpp"
+#include "recovery/protocol/open_item_guard.hpp"
 
 namespace crema::actors {
 
@@ -26,6 +27,7 @@ struct step_dependencies : shard_dependencies {
   actors::directory& directory;
   const std::string& history;
   span_recorder& spans;
+  open_item_guard& open_items;
 };
 
 }  // namespace crema::actors

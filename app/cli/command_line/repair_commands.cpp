@@ -175,7 +175,7 @@ void add_losses(command_line& line, repair_arguments& args) {
   auto& group = line.add_group("losses", "List and settle the open items that a loss of records has left");
   auto& o = args.settlement;
   line.add_remote(group, "list", "List the open items and the settlements", [&] { return show_losses(line.node()); });
-  auto& resolve = line.add_remote(group, "resolve", "Close an item that has been corrected, so that its books balance",
+  auto& resolve = line.add_remote(group, "resolve", "Close an item whose books balance, which lifts its fences",
                                   [&] { return settle_losses(line.node(), "resolve", args.settlement); });
   resolve.add_option("ID", o.id, "The item, as the list shows it")->required();
   resolve.add_option("--reason", o.reason, "What was done; it is recorded");

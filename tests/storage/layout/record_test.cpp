@@ -140,10 +140,12 @@ TEST_CASE("record: an intent survives a round trip, with or without its chain an
 TEST_CASE("record: the links between a root and its partners survive a round trip") {
   auto root = cup_1_with({}), partner = cup_1_with({});
   root.partners = {{0, 8}, {63, 5}};
+  root.participants = {{{0, 0}, stored_id{3}, 7}, {{63, 5}, stored_id{65535}, 1U << 31U}};
   root.verdict = chain_id{0, 400, 5000};
   partner.root = record_ref{2, 7};
   partner.asker_span = 0xf123456789abcdef;
   CHECK(back(root).partners == root.partners);
+  CHECK(back(root).participants == root.participants);
   CHECK(back(root).verdict == root.verdict);
   CHECK_FALSE(back(root).is_asked());
   CHECK(back(partner).root == partner.root);

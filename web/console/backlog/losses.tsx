@@ -48,16 +48,23 @@ export function OpenItems() {
       </button>
     </span>
   );
-  const links = ({ aggregates }: Item) =>
-    aggregates.map(name => (
+  const links = ({ fenced }: Item) =>
+    fenced.map(name => (
       <div key={name}>
         <TraceLink to={name} />
+      </div>
+    ));
+  const surviving = ({ events }: Item) =>
+    events.map(({ aggregate, type, fields, offset }) => (
+      <div key={`${offset} ${aggregate} ${type}`}>
+        <TraceLink to={aggregate} /> {type} <code>{JSON.stringify(fields, null, 1)}</code>
       </div>
     ));
   const columns: readonly Column<Item>[] = [
     { title: say("id"), cell: ({ id }) => id },
     { title: say("lostBy"), cell: ({ lostBy }) => lostBy },
-    { title: say("stillIn"), cell: links },
+    { title: say("fenced"), cell: links },
+    { title: say("surviving"), class: "wraps", cell: surviving },
     { title: say("time"), cell: ({ at }) => <Time at={at} /> },
     { title: say("outcome"), cell: actions },
   ];
