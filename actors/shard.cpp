@@ -255,8 +255,8 @@ void shard::start() {
 
 void shard::connect_partners(std::function<void(const std::string&)> give_up) {
   const auto greet = [this](shard_id partner) { send_to(shared_->directory.recovery.get(), greet_partner{partner}); };
-  auto& partners = shared_->partners.emplace(
-      *shared_, shared_->contexts, partner_shards::ports{*given_.requests, std::move(give_up), greet, given_.awaits_confirmation});
+  auto& partners = shared_->partners.emplace(*shared_, shared_->contexts,
+                                             partner_shards::ports{*given_.requests, std::move(give_up), greet, given_.on_confirmed});
   journal_->extend_commits_by(std::bind_front(&partner_shards::add_to, &partners));
   if (const auto end = journal_->durable(); end > 1) journal_->advance_to(end + journal_gap::uncommitted_max);
 }
@@ -319,6 +319,8 @@ void shard::stop() {
 bool shard::runs() const noexcept { return started_ && !stopped_ && !journal_->failed(); }
 
 bool shard::is_confirmed() const noexcept { return runs() && (!shared_->partners || shared_->partners->is_confirmed()); }
+
+bool shard::is_recovering() const noexcept { return runs() && shared_->partners && shared_->partners->is_recovering(); }
 
 bool shard::ready() const noexcept {
   if (!is_confirmed() || !given_.store->has_capacity()) return false;

@@ -70,8 +70,8 @@ struct shard_environment {
   request_layer* requests = nullptr;         ///< of this node
   std::shared_ptr<node_slots> busy_slots{};  ///< set: the shards of this node share the slots of each bulkhead
   const storage::shard_map* shard_map = nullptr;
-  /// The shard has no other replica, so its disk may have been reverted unnoticed. It is not ready before its partners have answered.
-  bool awaits_confirmation = false;
+  /// Set: this node does not know yet that the shard is current. It is not ready before its partners have answered; then this is called.
+  std::function<void()> on_confirmed{};
   /// For fault injection: sets the hook that `store` calls before a commit ({} removes it), and kills this process.
   std::function<void(storage::commit_fault_hook)> install_commit_hook;
   std::function<void()> kill_process;
@@ -136,6 +136,8 @@ class shard final : public shard_facade {
   bool runs() const noexcept;
   /// It serves, and no partner that could be reached knows records that it lacks.
   bool is_confirmed() const noexcept;
+  /// It waits for all other shards, however long that takes.
+  bool is_recovering() const noexcept;
   // For stored_feed, and for tests that step by hand; after start().
   services& shared() noexcept { return *shared_; }
   caf::actor_system& actor_system() noexcept { return *actors_; }

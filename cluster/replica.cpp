@@ -10,6 +10,7 @@
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 #include "storage/kv/directory/marker_file.hpp"
+#include "storage/kv/directory/not_current.hpp"
 #include "storage/kv/logged/logged_store.hpp"
 #include "storage/node_store.hpp"
 #include "storage/write_set.hpp"
@@ -260,9 +261,8 @@ void replica::receive(std::string_view message, const fs::path& state, std::uint
   if (!state.empty() && !is_copy_of(state, snapshot)) return;
   if (!state.empty()) received_ = state;
   if (consensus_->step(message) == heard::contradiction)
-    throw storage_error(storage_errc::corrupt, "The replica in " + parts_.directory.string() +
-                                                   " has gone back in time, and has lost acknowledged entries" +
-                                                   storage::recovery_advice());
+    throw storage::not_current("the replica in " + parts_.directory.string() +
+                               " has gone back in time, and lacks entries that it has acknowledged to its leader");
 }
 
 void replica::advance() {

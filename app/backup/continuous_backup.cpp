@@ -84,6 +84,7 @@ void continuous_backup::start() {
         scheduler_.follow_commits(shard);
         return next;
       }
+      scheduler_.follow_leadership(shard);  // a very short run may have been confirmed since the last step
       scheduler_.finish(shard);
       std::exchange(ended, nullptr)->set_value();
       return process::event_loop::when_woken;

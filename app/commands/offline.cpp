@@ -24,6 +24,7 @@
 #include "recovery/commands/recover.hpp"
 #include "recovery/commands/shard_sources.hpp"
 #include "recovery/restore/restore.hpp"
+#include "recovery/restore/restore_destination.hpp"
 #include "recovery/restore/restored_erasures.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/backup/retrying_store.hpp"
@@ -168,28 +169,38 @@ void print_split_settings(const system_declaration& system, shard_id shards) {
 }
 
 // Gives each microservice a data directory for its first node, which is the only member of its shards. The first one also gets the
-// coordination shard and the spare ones.
+// coordination shard and the spare ones. Each directory names the clusters of all other shards, so no empty node can bootstrap them anew.
 void hand_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system, const config::values& v) {
   const auto count = static_cast<shard_id>(shards.size());
   const auto directory = shards.front().parent_path();
+  std::vector<std::uint64_t> clusters;
   for (shard_id s = 0; s < count; ++s) {
     storage::make_private_directories(storage::log_directory_of(shards[s]));  // it moves with the shard
     auto parts = cluster::replica_dependencies_of(shards[s], to_restore(v, count));
     parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
     cluster::make_replica(parts, {{parts.consensus.id}});
+    clusters.push_back(parts.consensus.id);
+  }
+  const auto staging = storage::restore_destination::staging_folder(directory);
+  for (shard_id index = 0; index < system.microservices.size(); ++index) {
+    const auto own = staging / microservice_name(system, index);
+    storage::make_private_directories(own);
+    for (shard_id s = 0; s < count; ++s) {
+      const auto shard = own / shards[s].filename();
+      if (microservice_of(system, {s, count}).value_or(0) == index) {
+        storage::rename_durably(shards[s], shard);
+      } else {
+        storage::make_private_directories(shard);
+        storage::no_replica_marker.write(shard, clusters[s]);
+      }
+    }
   }
   std::cout << "Start one node on each directory. Further nodes and a gateway begin with empty ones:\n";
   for (shard_id index = 0; index < system.microservices.size(); ++index) {
     const auto own = directory / microservice_name(system, index);
-    storage::make_private_directories(own);
-    for (shard_id s = 0; s < count; ++s)
-      if (microservice_of(system, {s, count}).value_or(0) == index)
-        storage::rename_durably(shards[s], own / shards[s].filename());
-      else
-        storage::make_private_directories(own / shards[s].filename());
+    storage::rename_durably(staging / own.filename(), own);
     std::cout << "  " << own.string() << '\n';
   }
-  storage::sync_path(directory);
   print_split_settings(system, count);
 }
 
@@ -246,18 +257,12 @@ std::unique_ptr<storage::store> open_committed(const storage::shard_set& all, st
   return data;
 }
 
-void require_no_data(const std::filesystem::path& shard) {
-  if (std::filesystem::exists(shard / storage::data_file_name))
-    storage::throw_format_error("the data directory to restore into is not empty; choose a new or empty one with --data");
-}
-
 // To restore into.
 std::vector<std::filesystem::path> shard_directories_in(const std::filesystem::path& directory, const system_declaration& system,
                                                         shard_id shards) {
   for (const auto& contexts : system.microservices)
     if (const auto own = directory / system.contexts[contexts.front()].name; std::filesystem::exists(own))
       storage::throw_format_error(own.string() + " exists already; choose a new or empty directory with --data");
-  require_no_data(directory);
   std::vector<std::filesystem::path> all;
   while (all.size() < shards) all.push_back(directory / storage::name_of_shard(all.size()));
   return all;
@@ -388,15 +393,23 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   const auto now = actors::system_clock().wall();
   // Each microservice restores by itself, and all must note the same time. That of the last record then serves.
   const auto restored_at = run.is_automatic && !system.microservices.empty() ? timestamp{} : now;
+  const auto origin = run.is_automatic ? storage::origin_of_automatic_restore(source) : 0;
+  std::string view_failure;
   const auto report = [&] {
     if (!options.replay && !upto.sequence && then == before) try {
         if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
         return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system,
-                                        process::random_number(), run.job, restored_at);
+                                        process::random_number(), run.job, restored_at, origin);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
     if (options.dry_run) return storage::plan_restore(source, system, upto, run.job, then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
-    return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, run.job, restored_at);
+    try {
+      return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, run.job, restored_at, origin);
+    } catch (const storage::restored_without_view& e) {  // a node can serve these data, so the remaining steps must follow
+      if (run.is_automatic) throw;
+      view_failure = e.what();
+      return e.report;
+    }
   }();
   to.clear();
   for (const auto& shard : targets) require_restored(shard, options.settings);
@@ -419,7 +432,9 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   else if (targets.size() > 1)
     std::cout << with_program_name("To serve it: crema serve --data ") << directory.string() << " --set cluster.shards=" << then
               << "\nTo start a cluster from it, give it to one node, and start the others empty.\n";
-  return cli::ok;
+  if (view_failure.empty()) return cli::ok;
+  std::cerr << program_name() << ": " << view_failure << '\n';
+  return cli::failed;
 }
 
 int check_directory(const system_catalog& systems, const cli::restore_options& options) {
@@ -449,9 +464,8 @@ int with_local_backup(const cli::restore_options& options, const std::function<i
   auto from = config::settings_of(options.settings).backup;
   from.url = options.backup.string();
   if (from.url.find("://") == std::string::npos) run.source = options.backup;
+  if (!run.source.empty()) storage::require_finished_restore(run.source);
   if (!run.source.empty() && !storage::has_backup(run.source)) return use(options, run);
-  if (!options.dry_run)
-    for (const auto& shard : {run.directory, run.directory / storage::name_of_shard(0)}) require_no_data(shard);
   const auto place = offsite::open_object_store(from, 0, {});
   storage::retrying_store objects(*place, patiently({}));
   const auto history = storage::find_backup(objects);
@@ -507,7 +521,11 @@ int verify(const system_catalog& systems, const cli::verify_options& options) {
 }
 
 int restore(const system_catalog& systems, const cli::restore_options& options) {
-  return with_local_backup(options, std::bind_front(restore_directory, std::cref(systems)));
+  std::optional<storage::restore_destination> destination;
+  if (!options.dry_run) destination.emplace(options.settings.get_text("data.directory"));
+  const auto result = with_local_backup(options, std::bind_front(restore_directory, std::cref(systems)));
+  if (destination) destination->finish();
+  return result;
 }
 
 bool restore_own_backup(const system_catalog& systems, const config::values& settings, const std::string& system, const std::string& folder,

@@ -23,6 +23,7 @@
 #include "core/declaration/microservices.hpp"
 #include "core/declaration/permissions.hpp"
 #include "recovery/commands/recover.hpp"
+#include "recovery/restore/restore_destination.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/erasure/redaction.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
@@ -169,8 +170,10 @@ std::unique_ptr<offsite::continuous_backup> backup_of(served_system& s, const st
   if (s.recent_commits.empty()) return nullptr;
   std::vector<offsite::continuous_backup::source> shards;
   for (shard_id shard = 0; const auto& directory : shard_directories_of(s.settings, system_prefix)) {
-    // Without peers, no other node can lead. So the backup begins at once, and gets the last commits even of a very short run.
-    const auto leads = [&s, shard] { return s.settings.cluster.is_standalone() || s.runs->is_confirmed_leader(shard); };
+    // Without peers, no other node can lead. So the backup does not end with the actors, and gets the last commits of any run.
+    const auto leads = [&s, shard] {
+      return s.settings.cluster.is_standalone() ? s.runs->host(shard).is_confirmed() : s.runs->is_confirmed_leader(shard);
+    };
     shards.push_back({s.runs->host(shard).state(), *s.recent_commits[shard], directory, leads});
     ++shard;
   }
@@ -371,12 +374,15 @@ served_systems::served_systems(std::vector<system_declaration> systems, bool wit
   if (with_prefixes && !v.get_text("cluster.node").empty())
     throw config::config_error("cluster.node is set, and a cluster serves one system: name it instead of --all");
   const std::filesystem::path root = v.get_text("data.directory");
+  storage::require_finished_restore(root);
+  storage::require_finished_restore(std::filesystem::weakly_canonical(std::filesystem::absolute(root) / ".."));  // of microservices
   if (with_prefixes)
     directory.emplace(root);
   else
     storage::require_one_system(root);
   for (auto& system : systems) {
     const auto name = system.name;
+    if (directory) storage::require_finished_restore(root / name);
     all.emplace_back(v, std::move(system), directory ? name : "", directory && directory->has(name), shared);
   }
 }

@@ -20,7 +20,7 @@ shard_host::shard_host(host_dependencies parts)
     : parts_(std::move(parts)),
       machine_loop_(env_.make_loop(loop_kind::replica, [this] { return step_machine(); })),
       runner_loop_(env_.make_loop(loop_kind::waiting, [this] { return step_runner(); })),
-      readers_(parts_.seed, std::bind_front(&shard_host::ask_for_read_index, this)),
+      readers_(parts_.seed, std::bind_front(&shard_host::ask_for_read_index, this), parts_.is_one_of_several),
       machine_(parts_, machine_ports()),
       runner_(runner_ports()) {
   const auto transmit = [this](const std::string& node, const actors::request_envelope& e) {
@@ -227,6 +227,7 @@ void shard_host::receive(input::message m) try {
 actors::request_handle shard_host::ask_for_read_index(std::uint64_t question) {
   return endpoint_.request(parts_.placement.shard, read_index_request{question}, "a linearizable read",
                            [this, question](const read_index_response& r) {
+                             if (!is_confirmed()) confirm();
                              readers_.reads.answer(question, r.index);
                              readers_.reads.advance(env_.now());
                            });
@@ -240,6 +241,7 @@ void shard_host::serve_read_index(const read_index_request& request, const actor
     if (!readers_.is_advancing) machine_loop_->wake();
     return;
   }
+  if (!is_confirmed()) return respond.decline();
   unique_lock lock(mutex_);
   const bool is_voter = status_.view.is_voter(*node);
   lock.unlock();
@@ -254,7 +256,17 @@ std::unique_ptr<subscription> shard_host::subscribe(std::function<void()> wake) 
   return added;
 }
 
+void shard_host::confirm() {
+  readers_.unconfirmed.confirm();
+  machine_loop_->wake();
+}
+
+// Another leader's read index confirms the shard, so only the reads of a leader wait in `unconfirmed`.
 void shard_host::await_linearizable(read_handler go) {
+  if (!is_confirmed())
+    go = [this, next = std::move(go)](std::optional<rejection> why) {
+      why ? next(std::move(why)) : readers_.unconfirmed.add(next, env_.now());
+    };
   if (leads_alone_ || readers_.use_lease(to_ms(env_.now()))) return go(std::nullopt);
   readers_.reads.gather(std::move(go));
   const auto ask = [this] {

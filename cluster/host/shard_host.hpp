@@ -78,6 +78,10 @@ class shard_host final : public storage::commit_order, public facade_host {
   cluster_view view() const;
   /// This node leads, and its actors run or are about to.
   bool leads() const;
+  /// Since this node started, the shard has shown that it is current: by its actors here, or by another leader. Reads wait for that.
+  bool is_confirmed() const noexcept { return readers_.unconfirmed.is_confirmed(); }
+  /// The actors here have shown it.
+  void confirm();
   /// The shard has been bootstrapped, here or on another node.
   bool has_cluster() const;
   /// As in shard_status. Never both.

@@ -174,6 +174,7 @@ void shard_machine::tick() {
   const bool is_leaving = departure_.is_leaving_cluster();
   if ((is_leaving || is_due(announcer_.only_needs_metadata() ? maintenance_ticks : 4)) && !(is_split && founder_.is_searching()))
     announcer_.announce(is_leaving);
+  reads_.seek_confirmation();
   if (has_beaten) reads_.refresh_if(shard_.readers.is_lease_wanted);  // the question goes with the heartbeat
   if (is_due(is_asleep_ && is_quiescent ? 2 * maintenance_ticks : maintenance_ticks)) maintain();
 }
@@ -181,7 +182,8 @@ void shard_machine::tick() {
 void shard_machine::maintain() {
   directory_.check_declaration();
   directory_.refuse_duplicate_name();
-  loss_.check(founder_.cluster_heard_of());
+  directory_.refuse_other_cluster();
+  loss_.check(founder_);
   if (auto why = ports_.peer_connections.port().refused().of_this_node; !why.empty()) throw std::invalid_argument(why);
   registrar_.prune();
   directory_.update_nodes();

@@ -65,6 +65,7 @@ hosted_shard::hosted_shard(parts p)
       facade_(facade_dependencies_of()) {}
 
 void hosted_shard::start() {
+  storage::refuse_if_gone_back(*host_.state().read());  // also for reads that would need no leader
   // A follower parses commands, and may lead at any time.
   storage::check_fixed_settings(*host_.state().read(), *parts_.shard.system);
   host_.start({facade_.forwarder(), facade_.requests(), facade_.faults_between_nodes(), reader_}, *parts_.shard.metrics);
@@ -85,6 +86,12 @@ bool hosted_shard::is_confirmed_leader() const {
   return here && host_.leads() && here->is_confirmed();
 }
 
+bool hosted_shard::awaits_confirmation() const {
+  if (host_.is_confirmed() || host_.is_down()) return false;
+  const auto here = leading().here;
+  return parts_.shard.requests->route(parts_.runtime.place.shard).leader().node == node_name() && !(here && here->is_recovering());
+}
+
 // The copy has all changes that were acknowledged before this call.
 void hosted_shard::back_up(const backup_request& wanted, std::function<void(std::optional<rejection>)> done) {
   const backup_request own{std::filesystem::path(wanted.directory) / storage::name_of_shard(parts_.runtime.place.shard)};
@@ -99,7 +106,7 @@ running_actors hosted_shard::start_actors(storage::store& on, std::function<void
   given.on_failure = std::move(on_failure);
   given.confirm_leadership = std::bind_front(&shard_host::confirm_leadership, &host_);
   given.unpurged_node = [this](std::uint64_t purge) { return host_.unpurged_node(purge); };
-  given.awaits_confirmation = host_.view().who.voters.size() == 1;
+  if (!host_.is_confirmed()) given.on_confirmed = [this] { host_.confirm(); };
   const auto& store = parts_.store;
   const auto learns = store.log.flush_in_background ? storage::learning::in_background : storage::learning::at_opening;
   auto state = parts_.wrap_store(

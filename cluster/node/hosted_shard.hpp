@@ -41,6 +41,8 @@ class hosted_shard final {
   shard_host& host() noexcept { return host_; }
   feed_source& feed() noexcept { return feed_; }
   bool is_confirmed_leader() const;
+  /// This node leads the shard, which will soon know whether it is current. A recovery may take any time, and does not count.
+  bool awaits_confirmation() const;
   void start();
   void stop();
   void cancel_backups() { copies_.cancel(); }

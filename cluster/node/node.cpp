@@ -168,12 +168,12 @@ void node::reload_certificates() {
 }
 
 // After a start, the node is not ready before it does its part in every shard: a rolling restart relies on that. Only a shard that stays
-// without a leader, or a microservice that is down, is not waited for.
+// without a leader, or a microservice that is down, is not waited for. Nor is the node ready while its data may be out of date.
 instant node::step_joining() {
   constexpr std::chrono::milliseconds again_after_min{2}, again_after_max{50}, election_max{3000};
   std::vector<shard_id> serving;
   std::size_t down = 0;
-  bool is_missed = false;
+  bool is_missed = false, is_unconfirmed = false;
   for (shard_id shard = 0; shard < shards_.size(); ++shard) {
     if (shards_[shard].facade().ready())
       serving.push_back(shard);
@@ -181,6 +181,7 @@ instant node::step_joining() {
       ++down;
     if (!host(shard).knows_leader()) continue;
     is_missed = is_missed || !host(shard).takes_requests();
+    is_unconfirmed = is_unconfirmed || shards_[shard].awaits_confirmation();
     try {
       // Also where this node has every shard: a leader with another setting may take one away.
       if (!shard_map_->has_loaded()) load_shard_map(shards_[shard].reader().old_numbers());
@@ -191,7 +192,7 @@ instant node::step_joining() {
   }
   const auto now = env_->now();
   if (!serving.empty() && !serves_since_) serves_since_ = now;
-  has_joined_ = shard_map_->has_loaded() &&
+  has_joined_ = shard_map_->has_loaded() && !is_unconfirmed &&
                 (serving.size() + down == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max));
   return has_joined_ ? event_loop::when_woken
                      : now + std::clamp<instant::duration>(now.time_since_epoch() / 20, again_after_min, again_after_max);

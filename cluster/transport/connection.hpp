@@ -113,8 +113,6 @@ class connection : public std::enable_shared_from_this<connection> {
   std::string unwritten_, being_written_;
 };
 
-inline constexpr std::string_view another_cluster = "it is in another cluster of the same name, which was bootstrapped separately";
-
 struct engine {
   const transport_settings settings;
   const local_peer owner;

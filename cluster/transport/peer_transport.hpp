@@ -51,6 +51,9 @@ struct transport_events {
   std::function<void(const std::string& node, const std::filesystem::path& file)> file;
 };
 
+/// Ends the `last_error` of a peer with another cluster id.
+inline constexpr std::string_view another_cluster = "it is in another cluster of the same name, which was bootstrapped separately";
+
 struct peer_status {
   std::string node, address;
   bool up = false;

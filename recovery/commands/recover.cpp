@@ -9,6 +9,7 @@
 
 #include "actors/execution/clock.hpp"
 #include "cluster/host/members/membership.hpp"
+#include "cluster/node/hosted_shard.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "config/settings.hpp"
 #include "core/base/process/assertion.hpp"

@@ -99,7 +99,9 @@ class shard_recovery : public base_actor {
   }
 
   void take_reply(shard_id from, greeting_reply reply) {
-    if (!pending_ || !replies_.try_emplace(from, std::move(reply)).second || replies_.size() + 1 < place_.shards) return;
+    if (!pending_ || !shared_.partners.is_recovering()) return;
+    if (shared_.partners.is_foreign(from)) return greetings_.poll(from, {}, partner_shards::recovery_purpose);
+    if (!replies_.try_emplace(from, std::move(reply)).second || replies_.size() + 1 < place_.shards) return;
     pending_->forks.empty() ? resume_journal() : begin_exchanges(*shared_.store.read());
   }
 

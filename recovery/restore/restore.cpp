@@ -21,6 +21,7 @@
 #include "recovery/restore/redistribution.hpp"
 #include "recovery/restore/replay.hpp"
 #include "recovery/tables/history.hpp"
+#include "recovery/tables/lineage.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "recovery/tables/restore_marks.hpp"
 #include "storage/journal/journal_follower.hpp"
@@ -554,7 +555,7 @@ restore_report plan_restore(const data_source& from, const system_declaration& s
 }
 
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
-                       const restore_target& resolved, const job_options& job, timestamp now) {
+                       const restore_target& resolved, const job_options& job, timestamp now, std::uint64_t origin) {
   for (const auto* const s : to) check_empty(*s);
   conversion records(from, system, resolved, static_cast<shard_id>(to.size()), job);
   const auto partitions = partitions_of(*from.front());
@@ -581,14 +582,23 @@ restore_report restore(const data_source& from, const data_target& to, const sys
     shard_map::write_list(to, system);
     copy_reference_parts(to, system);
   }
+  introduce_restored_shards(to, system, origin != 0 ? origin : new_history);
   for (auto* const s : to) end_initialization(*s);
-  if (view_failure) throw std::runtime_error(*view_failure);
+  if (view_failure) throw restored_without_view(*view_failure, std::move(report));
   return report;
+}
+
+std::uint64_t origin_of_automatic_restore(const data_source& from) {
+  std::string facts;
+  for (const auto* const s : from) facts += history_of(*s);
+  for (const auto end : from.cut.ends) facts += number_key(end);
+  return checksum(facts, 0) | 1U;
 }
 
 restore_report restore_by_copy(const data_source& from, const std::vector<std::filesystem::path>& backup,
                                const std::vector<std::filesystem::path>& to, const node_store_options& options,
-                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now) {
+                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now,
+                               std::uint64_t origin) {
   check_source(from, system);
   replay_if_damaged([&] { require_nothing_to_change(from, system); });
   const restore_target everything;
@@ -610,6 +620,7 @@ restore_report restore_by_copy(const data_source& from, const std::vector<std::f
     records.write_notes(*copies[s], s, now);
   }
   if (copies.size() > 1) copy_reference_parts(data_target(copies), system);
+  introduce_restored_shards(data_target(copies), system, origin != 0 ? origin : new_history);
   for (const auto& s : copies) end_initialization(*s);
   return report;
 }

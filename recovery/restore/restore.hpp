@@ -41,10 +41,21 @@ restore_report plan_restore(const data_source& from, const system_declaration& s
 /// A chain whose root lies beyond the target leaves no step. The restored data begin a new history with the random id
 /// `new_history`. Calls to external services stay paused until something recorded after
 /// `now` resumes them (restore_marks.hpp).
+/// `origin`: as in lineage.hpp; 0: `new_history` serves.
 /// Throws storage_error: format (`to` is not empty, `from` belongs to another system or lacks a shard),
-/// corrupt (a record of `from` is damaged), and write errors.
+/// corrupt (a record of `from` is damaged), and write errors. Throws restored_without_view.
 restore_report restore(const data_source& from, const data_target& to, const system_declaration& system, std::uint64_t new_history,
-                       const restore_target& resolved, const job_options& job = progress_to_stderr, timestamp now = {});
+                       const restore_target& resolved, const job_options& job = progress_to_stderr, timestamp now = {},
+                       std::uint64_t origin = 0);
+
+/// A view has failed on a record. The restored data are complete otherwise.
+struct restored_without_view : std::runtime_error {
+  restored_without_view(const std::string& why, restore_report kept) : std::runtime_error(why), report(std::move(kept)) {}
+  restore_report report;
+};
+
+/// The origin for nodes that each restore all of one backup by themselves. It is the same for all that have the same cut.
+std::uint64_t origin_of_automatic_restore(const data_source& from);
 
 /// Why restore_by_copy did not copy. It has left no data in the target, and `restore` can do the work.
 struct needs_replay : std::runtime_error {
@@ -56,7 +67,8 @@ struct needs_replay : std::runtime_error {
 /// Throws needs_replay, and what `restore` throws.
 restore_report restore_by_copy(const data_source& from, const std::vector<std::filesystem::path>& backup,
                                const std::vector<std::filesystem::path>& to, const node_store_options& options,
-                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now);
+                               const system_declaration& system, std::uint64_t new_history, const job_options& job, timestamp now,
+                               std::uint64_t origin = 0);
 
 std::string to_text(const restore_report& report);
 

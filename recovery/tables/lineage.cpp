@@ -89,4 +89,33 @@ void forget_partner_lineages(transaction& tx) {
   for (const auto& key : keys) tx.erase(table::meta, key);
 }
 
+std::vector<std::uint16_t> numbering_contexts(const system_declaration& system) {
+  std::vector<std::uint16_t> all;
+  for (const auto& c : system.contexts) {
+    const auto creates_one = [&](const schedule_declaration& s) { return s.to == 0 && system.receiver_of(*s.command) == &c; };
+    if (c.key_of || c.allocates_numbers() || std::ranges::any_of(system.schedules, creates_one)) all.push_back(c.index);
+  }
+  return all;
+}
+
+std::uint64_t read_origin(const snapshot& s) { return read_number(s, table::meta, origin_key).value_or(0); }
+
+void introduce_restored_shards(std::span<store* const> shards, const system_declaration& system, std::uint64_t origin) {
+  if (shards.size() <= 1) return;
+  std::vector<lineage> all;
+  for (const auto* const s : shards) {
+    const auto now = s->read();
+    auto& highest = all.emplace_back(read_lineage(*now)).highest_number;
+    for (const auto context : numbering_contexts(system))
+      highest = std::max(highest, read_number(*now, table::meta, counter_key(system.contexts[context].id)).value_or(0));
+  }
+  for (shard_id own = 0; own < shards.size(); ++own) {
+    const auto tx = shards[own]->write();
+    tx->put(table::meta, origin_key, number_key(origin));
+    for (shard_id partner = 0; partner < shards.size(); ++partner)
+      if (partner != own) put_partner_lineage(*tx, partner, all[partner], true);
+    tx->commit();
+  }
+}
+
 }  // namespace crema::storage

@@ -1,12 +1,16 @@
 // Names the exact point that a shard's journal has reached. A sequence alone does not: a shard whose disk was reverted uses it again.
-// So each run of a shard's actors has a random id (docs/adr/0089). Format: docs/formats/tables.md.
+// So each run of a shard's actors has a random id. Lineages can be compared only among shards with the same origin, which a restore of
+// all shards replaces (docs/adr/0089). Format: docs/formats/tables.md.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include <crema/declaration.hpp>
 #include <crema/placement.hpp>
 #include "core/encoding/wire.hpp"
 #include "storage/store.hpp"
@@ -45,5 +49,17 @@ void put_partner_lineage(transaction& tx, shard_id partner, const lineage& known
 lineage read_partner_lineage(const snapshot& s, shard_id partner);
 /// For shards that go back in time together.
 void forget_partner_lineages(transaction& tx);
+
+/// The contexts that number their aggregates. The others have the numbers that messages name, which may be hashes.
+std::vector<std::uint16_t> numbering_contexts(const system_declaration& system);
+
+/// In the table `meta` → the id that all shards of a system have had since its first start, or since its last restore. FROZEN.
+inline constexpr std::string_view origin_key = "lineage/origin";
+/// 0: the shard has not learnt it yet.
+std::uint64_t read_origin(const snapshot& s);
+
+/// Gives all shards of a restore this origin, and tells each one the lineages of the others. So a shard that starts without its restored
+/// data is noticed. Does nothing to a single shard. It commits.
+void introduce_restored_shards(std::span<store* const> shards, const system_declaration& system, std::uint64_t origin);
 
 }  // namespace crema::storage

@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "storage/kv/directory/not_current.hpp"
 #include "storage/layout/layout.hpp"
 
 namespace crema::storage {
@@ -37,6 +38,10 @@ bool has_read_lost_records(const snapshot& s, std::uint64_t position) {
   const auto at = s.open(table::meta);
   return at->seek(std::string(lost_records_prefix) + number_key(position)) && at->key().starts_with(lost_records_prefix) &&
          tail_number(at->value()) < position;
+}
+
+void refuse_if_gone_back(const snapshot& s) {
+  if (const auto cause = s.get(table::meta, gone_back_key)) throw not_current(*cause);
 }
 
 std::string pending_recovery::encode() const {

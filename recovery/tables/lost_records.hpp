@@ -23,8 +23,10 @@ std::uint64_t end_of_lost_records(const snapshot& s);
 /// Whether a reader of the journal that has come to this position has read any of them.
 bool has_read_lost_records(const snapshot& s, std::uint64_t position);
 
-/// Present: another shard knows records that this one lacks, so it must not serve → the error of each start. FROZEN.
+/// Present: another shard knows records that this one lacks, so it must not serve → the cause, as not_current() takes it. FROZEN.
 inline constexpr std::string_view gone_back_key = "lost.noticed";
+/// Throws not_current() if it is present.
+void refuse_if_gone_back(const snapshot& s);
 
 /// Present until a recovered shard has heard from all others (recovery/protocol/shard_recovery.hpp).
 struct pending_recovery {

@@ -12,6 +12,7 @@
 #include "recovery/tables/history.hpp"
 #include "recovery/tables/lost_records.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/kv/directory/not_current.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/derived_catalog.hpp"
 #include "storage/tables/stored_schema.hpp"
@@ -32,9 +33,7 @@ void check_version(const snapshot& s) {
 constexpr std::string_view making_key = "making", making_restored = "restored", making_views = "views";
 
 void refuse_unfinished_restore(const snapshot& s) {
-  if (being_created(s) == initialization::restored)
-    throw_format_error(
-        with_program_name("this data is from a restore that was not finished; run 'crema restore' again, into a new directory"));
+  if (being_created(s) == initialization::restored) throw unfinished_restore_error();
 }
 
 void check_origin(const snapshot& s, const system_declaration& system) {

@@ -20,7 +20,18 @@ namespace {
 bool drops_all(const testing::shard_message& /*b*/) { return true; }
 
 struct split_cafeteria : testing::stepped_shards {
-  split_cafeteria() : stepped_shards(cafeteria::cafeteria(), {}, {1, true}) { place(); }
+  explicit split_cafeteria(std::uint64_t seed = 0) : stepped_shards(cafeteria::cafeteria(), seeded(seed), {1, true}) { place(); }
+
+  static actors::runtime_settings seeded(std::uint64_t seed) {
+    actors::runtime_settings settings;
+    settings.seed = seed;
+    return settings;
+  }
+  int failed_shards() {
+    int failed = 0;
+    for (shard_id shard = 0; shard < size(); ++shard) failed += (*this)[shard].failed_with.empty() ? 0 : 1;
+    return failed;
+  }
 
   auto send_order(std::int64_t amount = 10) {
     return shard_of("order").send("order", {}, cafeteria::place_order{"01012345679", "coffee", 1, amount});
@@ -69,7 +80,7 @@ TEST_CASE("recovery: given a reverted shard, then it stops before any partner ta
   CHECK_THROWS_WITH(orders.start(), Catch::Contains("has gone back in time"));
 }
 
-TEST_CASE("recovery: given a shard without another replica, then its contexts start when its partners have answered, or had their time") {
+TEST_CASE("recovery: given a node that has just started, then its shard waits for the partners that run, and only briefly for others") {
   split_cafeteria c;
   auto& orders = c.shard_of("order");
   const auto settings = orders.shared().settings;
@@ -83,16 +94,66 @@ TEST_CASE("recovery: given a shard without another replica, then its contexts st
   parts.traces = &traces;
   parts.requests = orders.requests();
   parts.shard_map = orders.shard_map;
-  parts.awaits_confirmation = true;
-  const bool are_silent = GENERATE(false, true);
-  if (are_silent) c.intercepts = drops_all;
+  int confirmations = 0;
+  parts.on_confirmed = [&] { ++confirmations; };
+  const auto [is_silent, has_leader] = GENERATE(table<bool, bool>({{false, true}, {true, true}, {true, false}}));
+  const auto partner = c.shard_of("payment").shared().settings.place.shard;
+  if (is_silent) c.intercepts = [partner](const testing::shard_message& m) { return m.from() == partner; };
   orders.stop();
   orders.start_on(orders.disk(), parts, settings);
-  c.wait(actors::partner_shards::confirmation_wait_max - 10ms, 10ms);
-  CHECK(runs() == !are_silent);
+  if (!has_leader) parts.requests->route(partner).set_leader({});
+  c.wait((has_leader ? actors::partner_shards::answer_wait_max : actors::partner_shards::leader_wait_max) - 10ms, 10ms);
+  CHECK(runs() == !is_silent);
+  CHECK(confirmations == (is_silent ? 0 : 1));
   c.wait(10ms, 10ms);
   CHECK(runs());
+  CHECK(confirmations == 1);
   orders.stop();
+}
+
+TEST_CASE("recovery: given a restore, when one shard starts empty, then it stops, and a recovery uses none of its numbers again") {
+  split_cafeteria c;
+  c.shard_of("order").shared().contexts[c[0].system().context_named("order").index].note_allocated(50'000);
+  const auto last = c.place();
+  c.intercepts = drops_all;  // so the others know only what the restore has told them
+  c.restore(c.size());
+  auto& orders = c.shard_of("order");
+  put_back(orders, {});
+  c.intercepts = nullptr;
+  orders.start();
+  c.wait(2s);
+  CHECK_THAT(orders.failed_with, Catch::Contains("is not current"));
+  CHECK(c.failed_shards() == 1);
+  recover(orders);
+  c.wait(2s);
+  CHECK(storage::read_origin(*orders.disk()->read()) == storage::read_origin(*c[0].disk()->read()));
+  CHECK(c.place() > last);
+}
+
+TEST_CASE("recovery: given data of another history, then only their shard stops, and it serves again with its own data") {
+  split_cafeteria c;
+  const auto [is_first, is_recovered] = GENERATE(table<bool, bool>({{false, false}, {false, true}, {true, true}}));
+  const auto shard = is_first ? 0 : c.shard_of("order").shared().settings.place.shard;
+  auto foreign = image_of(c[shard]);
+  if (GENERATE(true, false)) {
+    c.restore(c.size());
+  } else {
+    split_cafeteria other_system(7);
+    foreign = image_of(other_system[shard]);
+  }
+  c.place();
+  const auto own = image_of(c[shard]);
+  put_back(c[shard], foreign);
+  is_recovered ? recover(c[shard]) : c[shard].start();
+  c.wait(2s);
+  CHECK_THAT(c[shard].failed_with, Catch::Contains("is not current") && Catch::Contains("of another history"));
+  CHECK(c.failed_shards() == 1);
+
+  put_back(c[shard], own);
+  c[shard].start();
+  c.place();
+  CHECK(c.count("payment") == 3);
+  CHECK(c.failed_shards() == 0);
 }
 
 TEST_CASE("recovery: given a shard that has run many times unseen by its partners, then they take it as it is") {

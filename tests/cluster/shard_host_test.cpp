@@ -335,6 +335,33 @@ TEST_CASE("a new cluster takes requests only when all its first nodes vote") {
   CHECK(voters.get_future().get() == 3);
 }
 
+TEST_CASE("one of several shards is read only once its leader is confirmed, and its followers learn that without a read") {
+  const tests::temporary_directory directory;
+  const std::vector<std::string> join{raw_listener().address, raw_listener().address};
+  const auto has_partners = [](host_dependencies p) {
+    p.is_one_of_several = true;
+    p.remove_after = {};
+    return p;
+  };
+  hosted_node n1("n1", join[0], join, 1000, directory.path / "n1", {}, 40, 0, has_partners);
+  hosted_node n2("n2", join[1], join, 2000, directory.path / "n2", {}, 40, 0, has_partners);
+  REQUIRE(eventually([&] { return n1.host.leads() && n2.host.takes_requests(); }));
+  const auto read = [](shard_host& at) {
+    const auto may_read = std::make_shared<std::promise<bool>>();
+    at.await_linearizable([may_read](const std::optional<rejection>& why) { may_read->set_value(!why); });
+    return may_read->get_future();
+  };
+  auto at_leader = read(n1.host), at_follower = read(n2.host);
+  CHECK_FALSE(at_leader.get());
+  CHECK_FALSE(at_follower.get());
+  CHECK_FALSE(n2.host.is_confirmed());
+
+  at_leader = read(n1.host);
+  n1.host.confirm();
+  CHECK(at_leader.get());
+  CHECK(eventually([&] { return n2.host.is_confirmed(); }));
+}
+
 TEST_CASE("a node whose cluster.join names only itself lets no other node in") {
   lone_leader one({}, false);
   const node_row stranger{77, "there"};

@@ -5,7 +5,7 @@
 
 #include "core/base/process/assertion.hpp"
 #include "core/base/telemetry/log.hpp"
-#include "core/base/text/program_name.hpp"
+#include "storage/kv/directory/not_current.hpp"
 
 namespace crema::cluster {
 
@@ -22,30 +22,47 @@ void total_loss_detector::hear(const announcement& a) {
   if (a.applied != 0) begins_empty_ = false;
 }
 
+// Empty: the shard may be new, the nodes are not all known, or its loss is not for this node to report.
+std::vector<std::string> total_loss_detector::possible_holders(const shard_founder& founder) const {
+  const auto& settings = shard_.settings;
+  std::vector<std::string> names;
+  if (settings.all_nodes && settings.placement.admits(shard_.own_row())) {
+    if (shard_.replica.cluster_id() == 0 && founder.cluster_heard_of() == 0) return {};
+    const auto all = settings.all_nodes();
+    if (!all.empty()) names.push_back(settings.node);
+    for (const auto& [name, row] : all)
+      if (settings.placement.admits(row)) names.push_back(name);
+  } else if (settings.placement.shard == 0 && !settings.microservice.empty() && shard_.replica.cluster_id() == 0 &&
+             !founder.is_searching()) {
+    // A restore gives the coordination shard to one microservice. Without that shard, only the connections tell which nodes there are.
+    for (const auto& l : shard_.ports.peer_connections.port().state()) {
+      if (!l.up) return {};
+      names.push_back(l.reported_name);
+    }
+  }
+  return names;
+}
+
 // The other nodes know that the shard has existed, so nobody bootstraps it. It is lost if each node of its microservice says that it has
 // no data: a silent one may have them.
-void total_loss_detector::check(std::uint64_t cluster_heard_of) {
+void total_loss_detector::check(const shard_founder& founder) {
   constexpr std::chrono::seconds said_within{1}, lost_after{3};
-  const auto cluster = shard_.replica.cluster_id() != 0 ? shard_.replica.cluster_id() : cluster_heard_of;
-  const bool is_empty =
-      shard_.settings.all_nodes && cluster != 0 && shard_.replica->cluster() == 0 && shard_.replica.status(shard_.now).leader == 0;
-  if (shard_.replica->cluster() != 0 || shard_.replica.status(shard_.now).leader != 0) begins_empty_ = false;
-  const auto nodes = is_empty && shard_.settings.placement.admits(shard_.own_row()) ? shard_.settings.all_nodes() : node_rows();
-  for (const auto& [name, row] : nodes)
-    if (shard_.settings.placement.admits(row)) empty_nodes_.try_emplace(name);
+  const bool is_empty = shard_.replica->cluster() == 0 && shard_.replica.status(shard_.now).leader == 0;
+  if (!is_empty) begins_empty_ = false;
+  const auto nodes = is_empty ? possible_holders(founder) : std::vector<std::string>();
+  for (const auto& name : nodes) empty_nodes_.try_emplace(name);
   empty_nodes_[shard_.settings.node] = shard_.now;
   const auto has_said_so = [&](const auto& n) { return n.second != instant() && shard_.now - n.second < said_within; };
   if (nodes.empty() || !(begins_empty_ || std::ranges::all_of(empty_nodes_, has_said_so))) return seems_lost_since_.reset();
   if (!seems_lost_since_) seems_lost_since_ = shard_.now;
   if (shard_.now - *seems_lost_since_ < lost_after) return;
   if (!begins_empty_ && !shard_.settings.has_only_views)
-    throw std::invalid_argument("No node has the data of " + shard_.settings.shard_name +
-                                with_program_name(". Check --data, or run 'crema recover' (docs/operate/recover.md)"));
+    throw storage::not_current("it is empty, and no other node has the data of " + shard_.settings.shard_name);
   if (!begins_empty_ && empty_nodes_.begin()->first != shard_.settings.node) return;
   telemetry::log(telemetry::level::warn, "no node has the data of a shard; it is rebuilt from the others",
                  {{"shard", shard_.settings.shard_name}});
   assert_that(shard_.replica->applied() == 0, "only an empty replica takes the place of lost ones");
-  shard_.replica.succeed_lost_replicas(cluster);
+  shard_.replica.succeed_lost_replicas(shard_.replica.cluster_id() != 0 ? shard_.replica.cluster_id() : founder.cluster_heard_of());
 }
 
 }  // namespace crema::cluster

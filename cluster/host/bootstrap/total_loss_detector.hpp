@@ -1,13 +1,14 @@
 // Notices that all nodes of a microservice have lost its shard's data. The shard then begins empty if it has only views, or if an operator
-// has accepted the loss. Otherwise the node stops.
+// has accepted the loss. Otherwise the node stops. So does an empty node of a microservice if no node has the coordination shard.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <stdexcept>
 #include <string>
+#include <vector>
 
+#include "cluster/host/bootstrap/shard_founder.hpp"
 #include "cluster/host/shard_context.hpp"
 
 namespace crema::cluster {
@@ -20,10 +21,12 @@ class total_loss_detector {
   void hear(const bootstrap_message& m);
   /// Notes whether the node has data.
   void hear(const announcement& a);
-  /// Call it periodically. `cluster_heard_of`: as in shard_founder. Throws std::invalid_argument if the node must stop.
-  void check(std::uint64_t cluster_heard_of);
+  /// Call it periodically. Throws not_current() if the node must stop.
+  void check(const shard_founder& founder);
 
  private:
+  std::vector<std::string> possible_holders(const shard_founder& founder) const;
+
   shard_context& shard_;
   std::map<std::string, instant> empty_nodes_;  // that may have a replica: when each last said that it has no data
   std::optional<instant> seems_lost_since_;

@@ -1,10 +1,12 @@
 #include "cluster/host/members/node_directory.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "cluster/transport/name_guard.hpp"
 #include "core/values/time_zone_rules.hpp"
+#include "storage/kv/directory/not_current.hpp"
 #include "storage/tables/stored_schema.hpp"
 
 namespace crema::cluster {
@@ -89,6 +91,20 @@ void node_directory::refuse_duplicate_name() const {
   if (std::ranges::any_of(all, has_refused) && std::ranges::none_of(all, has_welcomed))
     throw std::invalid_argument("cluster.node is " + shard_.settings.node + ", but " + std::string(name_guard::name_is_taken) +
                                 "; choose another name");
+}
+
+// No shard of such a node hears its partners, so it would take them for dead, and serve. Each side refuses the other. A peer that has
+// ever welcomed this node counts for it, so a node that runs in its cluster does not give way to a single stranger.
+void node_directory::refuse_other_cluster() {
+  if (shard_.settings.placement.shard != 0 || !std::exchange(has_dialled_, true)) return;
+  std::set<std::string> welcoming, refusing;
+  for (const auto& l : shard_.ports.peer_connections.port().state()) {
+    if (!l.reported_name.empty() && l.reported_name != shard_.settings.node) welcoming.insert(l.reported_name);
+    if (!l.up && l.last_error.ends_with(another_cluster)) refusing.insert(l.address);
+  }
+  if (refusing.size() > welcoming.size())
+    throw storage::not_current("it is of another history than the node at " + *refusing.begin() +
+                               ". It is from another cluster or restore, or precedes one");
 }
 
 void node_directory::refuse_second_cluster() const {

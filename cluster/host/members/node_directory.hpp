@@ -31,6 +31,8 @@ class node_directory {
   void check_declaration();
   /// Throws std::invalid_argument if another node has this node's name.
   void refuse_duplicate_name() const;
+  /// Throws not_current() if this node's data belong to another cluster than most of its peers.
+  void refuse_other_cluster();
 
  private:
   void refuse_second_cluster() const;
@@ -39,6 +41,7 @@ class node_directory {
   shard_context& shard_;
   shard_founder& founder_;
   shard_availability& availability_;
+  bool has_dialled_ = false;                          // its peers have had the time between two checks to answer
   std::optional<std::uint64_t> checked_declaration_;  // the stored one that this node's was last checked against
 };
 

@@ -7,12 +7,15 @@
 #include "cluster/facade/state_listeners.hpp"
 #include "cluster/host/reads/linearizable_reads.hpp"
 #include "cluster/host/reads/shared_state.hpp"
+#include "cluster/host/reads/unconfirmed_reads.hpp"
 
 namespace crema::cluster {
 
 /// What a shard's state machine shares with readers, so that they need not wait for its next step (ADR 138). Thread-safe.
 struct read_access {
-  read_access(std::uint64_t seed, read_index_asker ask) : reads(seed, std::move(ask)) {}
+  /// `has_partners`: there are other shards, which must confirm that this one is current.
+  read_access(std::uint64_t seed, read_index_asker ask, bool has_partners = false)
+      : reads(seed, std::move(ask)), unconfirmed(!has_partners) {}
 
   /// Whether this node may answer a read without asking anybody. A lease that is used is renewed.
   bool use_lease(std::int64_t now_ms) noexcept {
@@ -23,6 +26,7 @@ struct read_access {
 
   shared_state state;
   shared_reads reads;
+  unconfirmed_reads unconfirmed;
   /// False: `state` is not to be read, as the shard's replicas are on other nodes, or this one is being copied anew.
   std::atomic<bool> has_replica{true};
   std::atomic<std::uint64_t> reported_next_sequence{1};  ///< of the journal, for a node without a replica

@@ -17,6 +17,7 @@ bool read_coordinator::advance() {
   readers.is_advancing = true;
   readers.reads.advance(shard_.now, readable);
   readers.is_advancing = false;
+  readers.unconfirmed.advance(shard_.now);
   const auto question = readers.question_for_raft.exchange(0);
   if (question == 0 || shard_.raft().as != role::leader) return false;  // the request goes on to the next leader
   lease_.asked(question, shard_.raft().term, to_ms(shard_.now));
@@ -61,6 +62,11 @@ void read_coordinator::check_leadership(input::leadership_check q) {
 
 void read_coordinator::refresh_if(std::atomic<bool>& is_wanted) {
   if (is_wanted.exchange(false)) shard_.readers.reads.gather([](const std::optional<rejection>&) {});
+}
+
+void read_coordinator::seek_confirmation() {
+  if (!shard_.readers.unconfirmed.is_confirmed() && shard_.readers.has_replica && !shard_.leader_name().empty())
+    shard_.readers.reads.gather([](const std::optional<rejection>&) {});
 }
 
 void read_coordinator::give_up_lease(std::uint64_t term) {

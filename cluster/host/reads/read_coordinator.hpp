@@ -26,6 +26,10 @@ class read_coordinator {
   /// Asks a majority although no read waits, if `is_wanted` is set. That renews the lease, and the known age of the state.
   void refresh_if(std::atomic<bool>& is_wanted);
 
+  /// Call it in each tick. A follower asks for a read index until it gets one, which only a confirmed leader gives. So it knows that the
+  /// shard is current, and need not wait for the other shards after a failover.
+  void seek_confirmation();
+
   /// As in leader_lease.
   std::int64_t lease_until_ms(std::uint64_t term) const { return lease_.until_ms(term); }
   /// Call it before another node is allowed to lead.

@@ -16,6 +16,7 @@
 #include "core/base/text/program_name.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/directory/durable_file.hpp"
+#include "storage/kv/directory/not_current.hpp"
 
 namespace crema::storage {
 
@@ -72,9 +73,7 @@ bool needs_new_file(const fs::path& directory, const lmdb_options& options) {
         "the data directory " + directory.string() +
         " holds several systems, each in a directory of its own; give one system's directory with --data, or serve them with --all");
   const auto bytes = size_of(file);
-  if (contents && contents->state == directory_state::being_restored && !options.to_restore)
-    throw_format_error("the data in " + directory.string() +
-                       with_program_name(" is from a restore that was not finished; run 'crema restore' again"));
+  if (contents && contents->state == directory_state::being_restored && !options.to_restore) throw unfinished_restore_error();
   if (contents && contents->state != directory_state::whole) {
     if (options.read_only)
       throw_format_error("the data in " + directory.string() + " was not fully initialized and is empty; give the right directory");
