@@ -32,14 +32,20 @@ const char* advice_for(long status) {
 
 }  // namespace
 
+backup_settings with_aws_variables(backup_settings settings) {
+  if (settings.region.empty()) settings.region = first_variable({"AWS_REGION", "AWS_DEFAULT_REGION"}, "us-east-1");
+  if (settings.endpoint.empty())
+    settings.endpoint = first_variable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, "https://s3." + settings.region + ".amazonaws.com");
+  if (settings.ca_file.empty()) settings.ca_file = first_variable({"AWS_CA_BUNDLE"});
+  return settings;
+}
+
 s3_store::s3_store(const backup_settings& settings, std::stop_token stop)
-    : region_(settings.region.empty() ? first_variable({"AWS_REGION", "AWS_DEFAULT_REGION"}, "us-east-1") : settings.region),
+    : region_(with_aws_variables(settings).region),
       stop_(std::move(stop)),
-      trusted_(outbound::read_trust("backup.s3.caFile", settings.ca_file.empty() ? first_variable({"AWS_CA_BUNDLE"}) : settings.ca_file)),
+      trusted_(outbound::read_trust("backup.s3.caFile", with_aws_variables(settings).ca_file)),
       credentials_(settings.credentials_file, region_, std::bind_front(&s3_store::exchange, this)) {
-  const auto endpoint = settings.endpoint.empty()
-                            ? first_variable({"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}, "https://s3." + region_ + ".amazonaws.com")
-                            : settings.endpoint;
+  const auto endpoint = with_aws_variables(settings).endpoint;
   const auto with_slash = [](const std::string& text) { return text.ends_with('/') ? text : text + "/"; };
   const auto path = with_slash(settings.url.substr(scheme.size()));
   if (path.starts_with('/') || !std::ranges::all_of(path, [](char c) { return c == '/' || query_value({c}).size() == 1; }))

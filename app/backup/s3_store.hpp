@@ -10,6 +10,9 @@
 
 namespace crema::offsite {
 
+/// Fills in the endpoint, the region and the CA file from the AWS_ variables, where they are not set.
+backup_settings with_aws_variables(backup_settings settings);
+
 class s3_store final : public storage::object_store {
  public:
   static constexpr std::string_view scheme = "s3://";

@@ -59,9 +59,10 @@ struct restore_options {
 
 struct recover_options {
   config::values settings;          ///< data.directory is the node's
-  std::string from;                 ///< a backup; empty: backup.url, if it is set
+  std::string from;                 ///< a backup; empty: backup.url, or else the one that the directory remembers
   std::vector<std::string> shards;  ///< numbers, names of microservices, or "coordination"; empty: those of the directory
   bool yes = false;                 ///< false: says what it would do, and writes nothing
+  bool earlier_history = false;     ///< takes the events that an earlier recovery has given up, and loses those since then
 };
 
 struct token_options {

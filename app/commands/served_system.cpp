@@ -12,6 +12,7 @@
 
 #include <crema/declaration.hpp>
 #include "actors/execution/actor_threads.hpp"
+#include "app/backup/backup_location.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "cluster/node/shard_shares.hpp"
 #include "cluster/node/system_environment.hpp"
@@ -360,6 +361,9 @@ served_system::served_system(const config::values& v, system_declaration declare
   runs = deploy(*this, system_prefix, must_exist, shared);
   discard_recovery_files(std::filesystem::path(settings.data_directory) / system_prefix);
   backup = backup_of(*this, system_prefix, shared.time);
+  if (backup)
+    offsite::remember_backup(std::filesystem::path(settings.data_directory) / system_prefix, settings.backup,
+                             folder_in_backup(system_prefix));
   single_backups.emplace(offsite::single_backups::parts{settings.backup, settings.store, shard_directories_of(settings, system_prefix),
                                                         runs->facade(), shared.time});
   measure_space(metrics, shard_directories_of(settings, system_prefix), settings.store.state);

@@ -192,7 +192,8 @@ class transfer {
     curl_easy_setopt(easy_, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy_, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(easy_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-    if (request_.method == "POST" || !request_.body.empty()) {
+    // libcurl sends Content-Length only if it is given a body. These methods need the header also for an empty one (RFC 9110, 8.6).
+    if (request_.method == "POST" || request_.method == "PUT" || request_.method == "PATCH" || !request_.body.empty()) {
       curl_easy_setopt(easy_, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body.size()));
       curl_easy_setopt(easy_, CURLOPT_POSTFIELDS, request_.body.c_str());
     }

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "actors/execution/clock.hpp"
+#include "app/backup/backup_location.hpp"
 #include "cluster/host/members/membership.hpp"
 #include "cluster/node/hosted_shard.hpp"
 #include "cluster/node/node_storage.hpp"
@@ -125,7 +126,6 @@ class recovery_plan {
         work_(std::move(work)) {
     settings_.store.filter_bytes = settings_.store.state.preallocate_bytes = 0;
     settings_.store.log.log.ahead = false;
-    if (!options.from.empty()) settings_.backup.url = options.from;
   }
 
   /// Prints what would be done, and throws if it must not be.
@@ -135,10 +135,14 @@ class recovery_plan {
     open_backup();
     if (!read_layout()) return plan_without_data();
     for (const auto shard : wanted_shards()) choose_source(shard);
+    if (options_.earlier_history && !undoes_recovery_)
+      throw config::config_error(
+          "--earlier-history: neither the directory nor the backup has events that an earlier recovery has given up");
     for (const auto& [shard, source] : chosen_)
       if (source != nullptr) require_no_running_voter(shard, *source);
     for (shard_id shard = 0; shard < count_; ++shard)
       if (!chosen_.contains(shard)) judge_other(shard);
+    advise_on_other_replicas();
   }
 
   /// Makes the new files. From its end on, replace_files() completes the recovery.
@@ -168,14 +172,33 @@ class recovery_plan {
   }
 
  private:
+  // What the operator has set goes before what the directory remembers.
+  void locate_backup() {
+    auto& backup = settings_.backup;
+    const auto is_set = [&](std::string_view name) { return options_.settings.origin(name) != "default"; };
+    if (!options_.from.empty()) backup.url = options_.from;
+    const auto remembered = offsite::remembered_backup(directory_);
+    if (!remembered) return;
+    if (options_.from.empty() && !is_set("backup.url")) backup.url = remembered->url;
+    std::cout << "This node has a continuous backup at " << remembered->url;
+    if (!(offsite::absolute_location(backup).url + "/").starts_with(remembered->url + "/")) {
+      std::cout << ". It may have more, and is not compared; to do so, give it with --from.\n";
+      return;
+    }
+    std::cout << ". Only if it is lost for good, add --set backup.url= to go on without it." << std::endl;
+    for (const auto& [name, member] : offsite::location_settings)
+      if ((backup.*member).empty() && !is_set(name)) backup.*member = (*remembered).*member;
+  }
+
+  // A backup that is only not mounted may be the better source, so its absence is an error.
   void open_backup() {
+    locate_backup();
     const auto& url = settings_.backup.url;
     if (url.empty()) return;
     if (url.find("://") != std::string::npos || storage::has_backup(url)) backup_.emplace(settings_.backup, settings_.store, work_);
     if (backup_ && backup_->history()) return;
-    backup_.reset();
-    if (!options_.from.empty()) throw config::config_error("--from " + url + ": there is no backup, or it has no base backup yet");
-    std::cout << "There is no backup at backup.url (" << url << ").\n";
+    throw config::config_error("there is no backup at " + url + ", or it has no base backup yet; mount it, give another one with --from, " +
+                               "or go on without a backup: --set backup.url=");
   }
 
   // Only its own shards may know of an added microservice. They are the last ones that have a declaration.
@@ -209,13 +232,13 @@ class recovery_plan {
     is_cluster_ = is_cluster_source(*sample);
     for (const auto& [shard, own] : own_)
       if (own.data) require_layout(own, shard);
-    if (backup_ && own_[0].data) require_same_history();
+    if (backup_) require_same_history();
     return true;
   }
 
   void require_layout(const shard_source& s, shard_id shard) const {
     const auto now = s.data->read();
-    const bool is_backup = s.directory.parent_path() == work_;
+    const bool is_backup = s.directory != directory_ / storage::name_of_shard(shard);
     const auto name = is_backup ? "the backup" : s.directory.string();
     // A cluster may have grown from one node since its backup, or shrunk to one.
     const bool has_fitting_members = is_cluster_ ? cluster::has_joined_cluster(*now) : is_backup || !has_peers(*now);
@@ -225,15 +248,20 @@ class recovery_plan {
       storage::throw_format_error(name + " is of another system, cluster or split into microservices than " + directory_.string());
   }
 
-  // A backup is stored under the history of the first shard.
+  // Any shard of the directory tells, since a restore replaces all. A backup is stored under the history of the first shard, which
+  // usually saves the download.
   void require_same_history() {
-    const auto lineage = own_[0].lineage();
-    const auto& stored = *backup_->history();
-    const auto is_folder = [&](std::uint64_t id) { return stored.folder().ends_with(storage::folder_of_history(id)); };
-    if (!stored.folder().empty() && std::ranges::none_of(lineage, is_folder) &&
-        std::ranges::count(stored.shards().front().ancestors(), lineage.back(), &storage::ancestor_mark::ancestor) == 0 &&
-        std::ranges::count(backup_->of(0).lineage(), lineage.back()) == 0)
-      refuse_other_history();
+    const auto first = std::ranges::find_if(own_, [](const auto& own) { return own.second.data != nullptr; });
+    if (first == own_.end()) return;
+    const auto& [shard, own] = *first;
+    if (shard == 0 && backup_->history()->folder().ends_with(storage::folder_of_history(own.lineage().back()))) return;
+    const auto& stored = backup_->of(shard);
+    require_related(stored, own);
+    is_backup_before_restore_ = !own.is_same_shard(stored) && !stored.descends_from(own);
+  }
+
+  void require_related(const shard_source& stored, const shard_source& own) const {
+    if (!stored.is_same_shard(own) && !stored.descends_from(own) && !own.descends_from(stored)) refuse_other_history();
   }
 
   [[noreturn]] void refuse_other_history() const {
@@ -323,12 +351,13 @@ class recovery_plan {
     return text + (s.damage.empty() ? "" : ". " + s.damage);
   }
 
-  // A later history has deliberately left out what an earlier one has beyond it. Within one history, a backup has only what was
-  // acknowledged. A directory may be longer and still lack that: with the entries of a deposed leader, or after it was reverted.
+  // Of two histories, the later one is ahead. If neither descends from the other, the later recovery has the higher index. Within one
+  // history, a backup has only what was acknowledged. A directory may be longer and still lack that: with the entries of a deposed
+  // leader, or after it was reverted.
   bool is_ahead(const shard_source& stored, const shard_source& own) const {
-    const auto of_stored = stored.lineage(), of_own = own.lineage();
-    if (std::ranges::count(of_stored, of_own.back()) == 0 && std::ranges::count(of_own, of_stored.back()) == 0) refuse_other_history();
-    if (of_stored.back() != of_own.back()) return std::ranges::count(of_stored, of_own.back()) > 0;
+    require_related(stored, own);
+    if (stored.descends_from(own) != own.descends_from(stored)) return stored.descends_from(own);
+    if (!stored.descends_from(own)) return stored.index > own.index;
     // Terms are compared only in a cluster, since a node without peers may begin them anew.
     return (is_cluster_ && stored.term > own.term) || stored.index > own.index ||
            !storage::read_lineage(*own.data->read()).contains(storage::read_lineage(*stored.data->read()).last());
@@ -338,19 +367,60 @@ class recovery_plan {
     auto& own = own_[shard];
     auto* const stored = backup_ ? &backup_->of(shard) : nullptr;
     if (stored != nullptr) require_layout(*stored, shard);
-    auto* const best = stored != nullptr && (!own.data || is_ahead(*stored, own)) ? stored : own.data ? &own : nullptr;
-    if (best == nullptr && own.is_used()) refuse_damaged(own);
-    if (best == nullptr && !microservice_of(system_, {shard, count_}))
+    auto* const latest = stored != nullptr && (!own.data || is_ahead(*stored, own)) ? stored : own.data ? &own : nullptr;
+    if (latest == nullptr && own.is_used()) refuse_damaged(own);
+    if (latest == nullptr && !microservice_of(system_, {shard, count_}))
       throw config::config_error(directory_.string() + " has no data of shard " + std::to_string(shard) +
                                  "; give a backup with --from, or run this on a node that has a replica of it");
-    chosen_[shard] = best;
+    if (latest == stored && is_backup_before_restore_)
+      storage::throw_format_error(
+          "the backup in " + settings_.backup.url + " is of another history: the data in " + directory_.string() +
+          " have been restored since, and the other shards would not accept it. Give a later backup with --from, or "
+          "restore all shards");
+    chosen_[shard] = latest;
     std::cout << describe_shard(system_, {shard, count_}) << "\n  this directory: " << describe_end(own, shard) << '\n';
-    if (best == nullptr) return plan_empty_start();
+    if (latest == nullptr) return plan_empty_start();
     if (stored != nullptr) std::cout << "  the backup: " << describe_end(*stored, shard) << '\n';
-    std::cout << "  keeps: what " << (best == stored ? "the backup" : "this directory") << " has"
-              << (stored != nullptr && own.data && own.lineage() != stored->lineage() ? ", whose history is the later one" : "")
+    auto* const best = chosen_[shard] = &reconsider_recoveries(shard, *latest);
+    const bool is_later = stored != nullptr && own.data && own.lineage() != stored->lineage();
+    std::cout << "  keeps: what " << (best == &own ? "this directory" : "the backup") << " has"
+              << (best != latest ? " from before that recovery"
+                  : is_later     ? ", whose history is the later one"
+                                 : "")
               << "\n  loses: " << (best->loss.empty() ? "whatever was acknowledged after that, if anything" : best->loss) << '\n';
     report_erasures(shard, *best, stored);
+    for (const auto* const other : {&own, stored})
+      if (other != nullptr && other->data && other->is_same_shard(*best))
+        std::ranges::copy(other->lineage(), std::back_inserter(best->replaces));
+  }
+
+  // An earlier recovery may have taken a worse source than there is now. Two histories cannot be merged, so going back loses the events
+  // since that recovery. If there are any, only the operator can decide. What a restore has left out was left out on purpose.
+  shard_source& reconsider_recoveries(shard_id shard, shard_source& latest) {
+    std::vector<std::string> errors;
+    auto sources = backup_ ? backup_->before_recoveries(shard, latest, errors) : std::vector<shard_source*>();
+    for (const auto& error : errors) std::cout << "  the backup from before an earlier recovery cannot be used: " << error << '\n';
+    sources.push_back(&own_[shard]);
+    if (backup_) sources.push_back(&backup_->of(shard));
+    const auto types = system_.catalog();
+    auto* earlier = &latest;
+    std::uint64_t given_up = 0;
+    for (auto* const s : sources) {
+      if (!s->data || !s->is_same_shard(latest) || s->lineage().back() == latest.lineage().back()) continue;
+      if (const auto events = s->events_beyond(latest, types); events > given_up) std::tie(earlier, given_up) = std::pair(s, events);
+    }
+    if (given_up == 0) return latest;
+    const auto since = latest.events_beyond(*earlier, types);
+    std::cout << "  " << (earlier == &own_[shard] ? "this directory" : "the backup")
+              << " has events that an earlier recovery has given up: " << given_up << ", " << describe_end(*earlier, shard)
+              << "\n  events since that recovery: " << since;
+    const bool goes_back = since == 0 || options_.earlier_history;
+    std::cout << (since == 0  ? ""
+                  : goes_back ? ", which are lost"
+                              : ". To lose these and take the earlier ones instead, add --earlier-history")
+              << '\n';
+    undoes_recovery_ = undoes_recovery_ || goes_back;
+    return goes_back ? *earlier : latest;
   }
 
   void report_erasures(shard_id shard, const shard_source& source, const shard_source* stored) const {
@@ -398,6 +468,21 @@ class recovery_plan {
                 name + " first, and recover the node whose data go furthest.");
   }
 
+  // The other nodes may have the only copies of other shards, so they must keep their directories.
+  void advise_on_other_replicas() const {
+    std::string folders;
+    bool has_shared = false;
+    for (const auto& [shard, source] : chosen_) {
+      if (source == nullptr || voters_of(shard, *source).size() < 2) continue;
+      has_shared = has_shared || is_shared(shard);
+      if (!is_shared(shard)) folders.append(folders.empty() ? "" : ", ").append(storage::name_of_shard(shard));
+    }
+    if (!folders.empty())
+      std::cout << "Before you start another node that had a replica, move all files out of " << folders
+                << " in its data directory, and keep the rest. Former replicas could elect a second leader.\n";
+    if (has_shared) std::cout << "Start this node first. The other microservices and the gateways keep their data directories.\n";
+  }
+
   // As the node would open it.
   bool can_open(const shard_source& own) const try {
     auto options = settings_.store;
@@ -442,6 +527,7 @@ class recovery_plan {
       const auto state = storage::open_state_store(to, settings_.store);
       storage::accept_copy(*state, to);
       const auto tx = state->write();
+      storage::add_ancestors(*tx, source.replaces);
       storage::begin_recovery(*tx, process::random_number(), now);
       // The continuous backup may have later commits, and would refuse others with their indexes. No log has one for each microsecond.
       const auto index = storage::read_state_position(*tx).value().index;
@@ -468,10 +554,11 @@ class recovery_plan {
   shard_id count_ = 0;
   bool is_cluster_ = false;  // the node has peers
   bool is_new_directory_ = false;
+  bool is_backup_before_restore_ = false;  // the directory descends from it by a restore
 
   std::map<shard_id, shard_source*> chosen_;     // null: it begins empty
   std::map<shard_id, std::uint64_t> set_aside_;  // their cluster ids; 0: not known
-  bool begins_empty_ = false, is_log_needed_ = false;
+  bool begins_empty_ = false, is_log_needed_ = false, undoes_recovery_ = false;
 };
 
 }  // namespace
@@ -509,7 +596,7 @@ int recover(const system_catalog& systems, const cli::recover_options& options) 
   }
   replace_files(directory);
   std::cout << with_program_name(
-                   "Recovered. Start the node with its usual settings. Other former replicas must start with empty directories.\n"
+                   "Recovered. Start the node with its usual settings.\n"
                    "If other shards hold records that depend on lost ones, 'crema losses list' then shows them.")
             << std::endl;
   return cli::ok;

@@ -1,5 +1,7 @@
 #include "recovery/commands/shard_sources.hpp"
 
+#include <set>
+
 #include "app/backup/continuous_backup.hpp"
 #include "app/commands/offline.hpp"
 #include "cluster/host/members/membership.hpp"
@@ -7,11 +9,15 @@
 #include "core/base/process/process.hpp"
 #include "core/encoding/json.hpp"
 #include "recovery/tables/history.hpp"
+#include "recovery/tables/lineage.hpp"
 #include "storage/backup/download.hpp"
+#include "storage/backup/end_marker.hpp"
+#include "storage/journal/journal_follower.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/lmdb/page_check.hpp"
 #include "storage/maintenance/intact_log.hpp"
 #include "storage/tables/format.hpp"
+#include "storage/tables/offset_jumps.hpp"
 
 namespace crema::commands {
 
@@ -43,6 +49,29 @@ std::vector<std::uint64_t> shard_source::lineage() const {
   auto all = storage::read_ancestors(*data->read());
   all.push_back(std::stoull(storage::history_of(*data), nullptr, 16));
   return all;
+}
+
+bool shard_source::descends_from(const shard_source& other) const { return std::ranges::count(lineage(), other.lineage().back()) > 0; }
+
+bool shard_source::is_same_shard(const shard_source& other) const {
+  const auto own = cluster::read_replica_row(*data->read()), others = cluster::read_replica_row(*other.data->read());
+  return own && others && own->cluster != 0 && own->cluster == others->cluster;
+}
+
+std::uint64_t shard_source::events_beyond(const shard_source& other, const type_catalog& types) const {
+  const auto own = data->read(), others = other.data->read();
+  // Two journals part at the first recovery that only one has had, or earlier if a reverted directory has run.
+  auto parts_at = storage::read_lineage(*own).common_end(storage::read_lineage(*others)).value_or(1);
+  const auto own_jumps = storage::read_offset_jumps(*own), other_jumps = storage::read_offset_jumps(*others);
+  const auto [a, b] = std::ranges::mismatch(own_jumps, other_jumps, {}, &feed::offset_jump::offset, &feed::offset_jump::offset);
+  if (a != own_jumps.end()) parts_at = std::min(parts_at, a->sequence);
+  if (b != other_jumps.end()) parts_at = std::min(parts_at, b->sequence);
+  std::uint64_t events = 0;
+  storage::journal_follower(types, parts_at).scan(*own, [&](const storage::raw_record& r) {
+    events += storage::decode_head(r.sequence, r.body, types).events;
+    return true;
+  });
+  return events;
 }
 
 bool has_peers(const storage::snapshot& shard) {
@@ -86,21 +115,55 @@ backup_shards::backup_shards(const offsite::backup_settings& from, storage::node
       work_(std::move(work)),
       place_(offsite::open_object_store(from, 0, {})),
       objects_(*place_, patiently({})),
-      history_(storage::find_backup(objects_)) {}
+      keys_(storage::list_to_end(objects_, {})),
+      history_(storage::current_history(keys_)) {}
 
 shard_source& backup_shards::of(shard_id shard) {
-  if (const auto known = downloaded_.find(shard); known != downloaded_.end()) return known->second;
-  const auto to = work_ / storage::name_of_shard(shard);
   if (shard >= history_.value().shards().size()) storage::throw_format_error("the backup has no " + storage::name_of_shard(shard));
-  std::filesystem::remove_all(to);
+  return download(*history_, shard);
+}
+
+shard_source& backup_shards::download(const storage::stored_history& from, shard_id shard) {
+  const auto tips = from.shards()[shard].tips();
+  const std::pair key(shard, tips.empty() ? 0 : tips.front().id);
+  if (const auto known = downloaded_.find(key); known != downloaded_.end()) return known->second;
+  const auto folder = work_ / ("download-" + std::to_string(downloaded_.size())), to = folder / storage::name_of_shard(shard);
+  std::filesystem::remove_all(folder);
   const auto download = storage::download_backup(
-      objects_, *history_, work_,
+      objects_, from, folder,
       {options_, {}, work_ / "objects", {storage::progress_to_stderr, process::available_cores()}, offsite::parallel_requests, shard});
   auto& stored =
-      downloaded_[shard] = {to, open_state_to_read(to, options_), {}, "the changes after " + to_iso_text(download.until()) + ", if any"};
+      downloaded_[key] = {to, open_state_to_read(to, options_), {}, "the changes after " + to_iso_text(download.until()) + ", if any"};
   stored.term = term_of_state(*stored.data);
   stored.index = storage::read_state_position(*stored.data->read()).value().index;
   return stored;
+}
+
+// After a recovery of the first shard, the earlier objects are in the folder of another history.
+std::optional<storage::stored_history> backup_shards::last_history_before(shard_id shard, std::uint64_t index) const {
+  std::optional<storage::stored_history> last;
+  for (const auto& whole : storage::histories_in(keys_)) {
+    auto earlier = whole.before(index);
+    if (shard >= earlier.shards().size() || !earlier.shards()[shard].best_chain()) continue;
+    if (!last || earlier.shards()[shard].last_written_ms() > last->shards()[shard].last_written_ms()) last = std::move(earlier);
+  }
+  return last;
+}
+
+// A recovery makes the offsets and the log index jump to its time in microseconds. So each jump tells which objects are older. The data
+// that are found there may know of a recovery that `latest` has undone.
+std::vector<shard_source*> backup_shards::before_recoveries(shard_id shard, const shard_source& latest, std::vector<std::string>& errors) {
+  std::vector<shard_source*> found;
+  std::set<std::uint64_t> followed;
+  for (auto jumps = storage::read_offset_jumps(*latest.data->read()); !jumps.empty();) try {
+      const auto index = jumps.back().offset;
+      jumps.pop_back();
+      const auto earlier = followed.insert(index).second ? last_history_before(shard, index) : std::nullopt;
+      if (!earlier) continue;
+      found.push_back(&download(*earlier, shard));
+      std::ranges::copy(storage::read_offset_jumps(*found.back()->data->read()), std::back_inserter(jumps));
+    } catch (const std::runtime_error& e) { errors.emplace_back(e.what()); }
+  return found;
 }
 
 }  // namespace crema::commands

@@ -77,6 +77,12 @@ std::vector<std::uint64_t> read_ancestors(const snapshot& s) {
   return all;
 }
 
+void add_ancestors(transaction& tx, const std::vector<std::uint64_t>& replaced) {
+  for (const auto id : replaced)
+    if (std::ranges::count(read_ancestors(tx), id) == 0 && tx.get(table::meta, "history") != to_hex(number_key(id)))
+      tx.put(table::meta, ancestors_key, std::string(tx.get(table::meta, ancestors_key).value_or("")) + to_hex(number_key(id)));
+}
+
 void inherit_ancestors(store& restored, const snapshot& source) {
   const auto tx = restored.write();
   tx->put(table::meta, ancestors_key, lineage_of(source));

@@ -24,6 +24,8 @@ void begin_recovery(transaction& tx, std::uint64_t id, timestamp now);
 
 /// The histories from which these data descend, oldest first.
 std::vector<std::uint64_t> read_ancestors(const snapshot& s);
+/// Adds histories that these data replace, although they do not descend from them. A backup of such a history then counts as older.
+void add_ancestors(transaction& tx, const std::vector<std::uint64_t>& replaced);
 /// For data that are replayed from `source`. It commits.
 void inherit_ancestors(store& restored, const snapshot& source);
 

@@ -14,20 +14,6 @@ namespace crema::storage {
 
 namespace {
 
-std::vector<stored_history> histories_in(const std::vector<std::string>& keys) {
-  std::set<std::string> folders;
-  for (const auto& key : keys)
-    if (const auto at = key.rfind(shard_directory_prefix); at != std::string::npos) folders.insert(key.substr(0, at));
-  std::vector<stored_history> all;
-  all.reserve(folders.size());
-  for (const auto& folder : folders) all.emplace_back(keys, folder);
-  const auto has_had_base = [](const backup_catalog& shard) {
-    return shard.restorable_since_ms() != std::numeric_limits<std::uint64_t>::max();
-  };
-  std::erase_if(all, [&](const stored_history& history) { return std::ranges::none_of(history.shards(), has_had_base); });
-  return all;
-}
-
 std::string line_of_history(const stored_history& history) {
   const auto time = [](std::uint64_t ms) { return to_iso_text({static_cast<std::int64_t>(ms)}); };
   const auto since = history.restorable_since_ms();
@@ -61,10 +47,30 @@ std::uint64_t stored_history::last_written_ms() const {
   return last;
 }
 
+stored_history stored_history::before(std::uint64_t index) const {
+  auto earlier = *this;
+  for (auto& shard : earlier.shards_) shard = shard.before(index);
+  return earlier;
+}
+
 bool stored_history::succeeds(const stored_history& other) const {
   return std::ranges::any_of(shards_.front().ancestors(), [&](const ancestor_mark& mark) {
     return other.folder_.ends_with(folder_of_history(mark.ancestor)) && other.last_written_ms() < mark.at_ms;
   });
+}
+
+std::vector<stored_history> histories_in(const std::vector<std::string>& keys) {
+  std::set<std::string> folders;
+  for (const auto& key : keys)
+    if (const auto at = key.rfind(shard_directory_prefix); at != std::string::npos) folders.insert(key.substr(0, at));
+  std::vector<stored_history> all;
+  all.reserve(folders.size());
+  for (const auto& folder : folders) all.emplace_back(keys, folder);
+  const auto has_had_base = [](const backup_catalog& shard) {
+    return shard.restorable_since_ms() != std::numeric_limits<std::uint64_t>::max();
+  };
+  std::erase_if(all, [&](const stored_history& history) { return std::ranges::none_of(history.shards(), has_had_base); });
+  return all;
 }
 
 std::optional<stored_history> current_history(const std::vector<std::string>& keys) {

@@ -172,6 +172,22 @@ TEST_CASE("consensus: given a new replica, when it is made a learner and then a 
   CHECK(g.applied[2] == "b");
 }
 
+TEST_CASE("consensus: given a state from before a replica became a member, then that replica is sent a later one") {
+  group g({1});
+  g[1].campaign();
+  g.settle();
+  g.marks[1].who.voters = {1};
+  g[1].supply({g.marks[1], "state"});
+  g.add(2, {});
+  CHECK(g[1].change_members({1}, {2}));
+  for (int n = 0; n < 3; ++n) {
+    g.settle();
+    g[1].tick();
+  }
+  CHECK(g.disks[2].state.index == g.marks[1].index);
+  CHECK(g.disks[2].state.who == g.marks[1].who);
+}
+
 TEST_CASE("consensus: given a cluster that has grown, when all lose their power and any majority comes back, then it has a leader") {
   for (const auto& back : std::vector<std::vector<replica_id>>{{1, 2}, {1, 3}, {2, 3}}) {
     CAPTURE(back);

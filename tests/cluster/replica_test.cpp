@@ -2,8 +2,10 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
+#include "cluster/host/members/membership.hpp"
 #include "cluster/node/node_storage.hpp"
 #include "storage/kv/directory/data_directory.hpp"
+#include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/write_set.hpp"
 #include "testkit/disk/scratch_disk.hpp"
 #include "tests/cluster/small_store.hpp"
@@ -31,6 +33,7 @@ struct three_replicas {
     auto p = replica_dependencies_of(scratch.root / std::to_string(id), testing::small_store());
     p.consensus.id = id;
     p.storage.log.segment_bytes = 16'384;
+    p.storage.recent_commits = std::make_shared<storage::commit_buffer>(1U << 20U);
     p.copy_in_background = p.storage.log.ahead = p.storage.flush_in_background = false;
     p.send = [this](const outgoing& o) {
       on_send();
@@ -195,6 +198,31 @@ TEST_CASE("snapshot: a copy that did not arrive is offered again") {
   t.leader().report_snapshot(3, false);
   for (int ticks = 0; ticks < 20; ++ticks, t.run()) t.leader().tick();
   CHECK(t.snapshots.at(1).what.snapshot == first.what.snapshot);
+}
+
+TEST_CASE("snapshot: given a copy from before its receiver became a member, then the receiver still stores the same bytes as the leader") {
+  three_replicas t({{1}});
+  const auto commits = [&](replica_id id) {
+    return *t.parts.at(id).storage.recent_commits->after(t.snapshots.back().what.snapshot, 1U << 20U);
+  };
+  const auto change_members = [&](const std::vector<replica_id>& learners) {
+    REQUIRE(t.leader().agreement().change_members({1}, learners));
+    t.run();
+  };
+  change_members({2});
+  const auto before = t.snapshots.at(0).what.snapshot;
+  change_members({});
+  // The copy for replica 2 is completed only now, as a large one would be.
+  t.leader().agreement().supply({{before, t.leader().agreement().term_of(before), {{1}, {2}}}, {}});
+  change_members({3});
+  const auto offer = t.snapshots.back();
+  REQUIRE(offer.what.to == 3);
+  t.all.at(3).receive(offer.what.payload, offer.state, offer.what.snapshot);
+  t.run();
+  t.put("b");
+  t.run();
+  REQUIRE(t.all.at(3).applied() == t.leader().applied());
+  CHECK(std::ranges::equal(commits(3), commits(1), [](const auto& a, const auto& b) { return *a == *b; }));
 }
 
 TEST_CASE("damage: a snapshot is verified before it is sent") {

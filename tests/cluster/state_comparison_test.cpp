@@ -57,6 +57,14 @@ TEST_CASE("state comparison: a replica's own metadata is not compared") {
   CHECK(digests(*a, 1000) == digests(*b, 1000));
 }
 
+TEST_CASE("state comparison: the term and the members are compared") {
+  const auto a = with_rows(10, "x"), b = with_rows(10, "x");
+  const auto tx = b->write();
+  tx->put(table::applied, "replica", "other members");
+  tx->commit();
+  CHECK(digests(*a, 1000) != digests(*b, 1000));
+}
+
 TEST_CASE("state comparison: a digest request is distinguished from all other entries") {
   const auto asked = put_state_chunk({5, {table::views, "k7"}});
   CHECK(asks_for_digest(asked));

@@ -10,7 +10,8 @@ import pytest
 from cluster import Cluster, place_with_key
 from crema import all_rows, await_backup, backup_health, barrier, books_balance, place, run, run_ok, wait_until
 from erasure import SMALL_FILES, files_with, forget
-from s3 import put, s3_server
+from lost_changes import reverting
+from s3 import KEY, SERVERS, put, s3_server
 
 
 @pytest.fixture
@@ -199,8 +200,9 @@ def test_shards_continue_their_backups_after_a_failover(tmp_path, directory, res
     assert restored_orders(directory, "--shards", 1) == orders
 
 
-def test_a_bucket_that_hangs_or_refuses_stops_no_order(make_node, directory, restored_orders):
-    with s3_server(directory) as (server, settings):
+@pytest.mark.parametrize("program", SERVERS)
+def test_a_bucket_that_hangs_or_refuses_stops_no_order(make_node, directory, restored_orders, program):
+    with s3_server(program, directory) as (server, settings):
         node = make_node({**settings, "backup.url": "s3://bucket/a/b"})
         orders = {place(node)}
         await_backup(node)
@@ -218,6 +220,21 @@ def test_a_bucket_that_hangs_or_refuses_stops_no_order(make_node, directory, res
         assert put(settings["backup.s3.endpoint"] + "/bucket/a/b/-[1-1000]")  # fills the first page of a listing
         assert restored_orders("s3://bucket/a/b", *(f"--set={name}={value}" for name, value in settings.items())) == orders
         assert "backup.url" in run("backup", "s3://bucket/x", "--url", node.base).stderr
+
+
+@pytest.mark.parametrize("program", SERVERS)
+def test_recover_finds_the_bucket_without_settings_and_the_directory_has_no_secret(make_node, directory, tmp_path, program):
+    (tmp_path / "key").write_text("ab" * 32)
+    with s3_server(program, directory) as (_, settings):
+        node = make_node({**settings, "backup.url": "s3://bucket/live", "backup.keyFile": tmp_path / "key", "cluster.shards": 2})
+        with reverting(node):
+            order = place(node)
+            await_backup(node)
+        assert not files_with(node.data, KEY.split(":")[1]) and not files_with(node.data, "ab" * 32)
+        said = run_ok("recover", "--data", node.data, "--yes").stdout
+        assert "backup at s3://bucket/live" in said and "keeps: what the backup has" in said
+        assert node.start().get(f"/orders/{order}").ok
+        await_backup(node)
 
 
 def test_a_single_backup_is_encrypted_and_a_node_restores_it_by_starting(make_node, tmp_path):

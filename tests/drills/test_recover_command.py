@@ -5,7 +5,8 @@ import shutil
 import pytest
 
 from cluster import an_order_in_each_shard, answered, back_up
-from crema import await_backup, place, run, total
+from crema import all_rows, await_backup, barrier, place, run, run_ok, total
+from lost_changes import reverting
 
 
 def recover(node, *options):
@@ -59,6 +60,77 @@ def test_one_reverted_shard_comes_back_from_the_continuous_backup_which_then_goe
     node.start()
     assert answered(lambda: node.get("/orders")).json()["page"]["totalElements"] == orders
     await_backup(node)
+
+
+def orders_of(node):
+    return {row["phoneNumber"] for _, row in all_rows(node, "orders")}
+
+
+def place_and_back_up(node, phone):
+    place(node, phone)
+    barrier(node)
+    await_backup(node)
+
+
+def test_the_directory_remembers_its_backup_and_does_not_go_on_without_it_unasked(make_node, tmp_path):
+    (backup := tmp_path / "backup").mkdir()
+    node = make_node({"backup.url": backup})
+    with reverting(node):
+        place_and_back_up(node, "01011111111")
+    backup.rename(tmp_path / "unmounted")
+    assert f"there is no backup at {backup}" in recover(node).stderr
+    assert not (node.data / "shard-0" / "replaced").exists()
+    (tmp_path / "unmounted").rename(backup)
+    assert f"backup at {backup}. It may have more" in run("recover", "--data", node.data, "--set", "backup.url=").stdout
+    assert "neither the directory nor the backup has" in recover(node, "--earlier-history").stderr
+    assert "keeps: what the backup has" in recover(node).stdout
+    assert orders_of(node.start()) == {"01011111111"}
+
+
+def test_a_second_attempt_takes_the_better_source_unasked_only_if_that_loses_no_event(make_node, tmp_path):
+    (backup := tmp_path / "backup").mkdir()
+    node = make_node({"backup.url": backup})
+    before, since = {"01011111111"}, {"01022222222"}
+
+    def attempt(*options):
+        said = run_ok("recover", "--data", node.data, "--yes", *options).stdout
+        await_backup(node.start())
+        orders = orders_of(node)
+        node.stop()
+        return said, orders
+
+    with reverting(node):
+        place_and_back_up(node, *before)
+    assert attempt("--set", "backup.url=")[1] == set()
+    shutil.copytree(backup, tmp_path / "without a new order")
+    place_and_back_up(node.start(), *since)
+    node.stop()
+    said, orders = attempt()
+    assert "add --earlier-history" in said and orders == since
+    assert attempt("--earlier-history")[1] == before
+    assert attempt("--earlier-history")[1] == since
+    run_ok("restore", backup, "--dry-run")  # the last history has replaced all others
+
+    shutil.rmtree(node.data)
+    assert "from before that recovery" in recover(node, "--from", tmp_path / "without a new order").stdout
+    node.settings["backup.url"] = ""
+    assert orders_of(node.start()) == before
+
+
+def test_a_recovery_does_not_undo_a_restore(make_node, tmp_path):
+    node = make_node({"cluster.shards": 2})
+    back_up(node, tmp_path / "restored")
+    an_order_in_each_shard(node)
+    back_up(node, tmp_path / "later")
+    node.stop()
+    shutil.rmtree(node.data)
+    run_ok("restore", tmp_path / "restored", "--data", node.data)
+    node.start().stop()
+    said = run("recover", "--data", node.data, "--from", tmp_path / "later").stdout
+    assert said.count("keeps: what this directory has") == 2 and "given up" not in said
+    (node.data / "shard-1" / "data.mdb").write_bytes(b"")
+    assert "have been restored since" in recover(node, "--from", tmp_path / "later").stderr
+    assert not list(node.data.glob("*/replaced"))
 
 
 @pytest.mark.parametrize("stage", ["ready", "placing"])

@@ -10,6 +10,7 @@ import pytest
 from cluster import Cluster, answered, await_status, back_up, place_with_key
 from crema import await_backup, barrier, books_balance, id_of, order_body, run, run_ok, wait_until
 from losses import await_open_items
+from lost_changes import reverting
 from microservices import Microservices
 
 
@@ -194,6 +195,46 @@ def test_a_microservice_with_a_damaged_log_keeps_more_than_an_older_single_backu
         check_totals(door, 2, "payments")
 
 
+@pytest.mark.parametrize("worse", ["snapshot", "nothing"])
+def test_a_second_attempt_finds_in_the_backup_what_the_first_has_given_up(tmp_path, place, worse):
+    with Microservices(tmp_path / "split", groups=[["payment", "drink", "sale", "customercenter"]], settings={"backup.url": place}).start() as system:
+        door, order = system.gateway, system.nodes["order"]
+        with reverting(order):
+            system.wait_until_whole()
+            lost = place_with_key(door)
+            check_totals(door, 1, "orders", "payments")
+            await_backups(system)
+        if worse == "nothing":
+            shutil.rmtree(order.data)
+        run_ok("recover", "--data", order.data, "--shard", "order", "--set", "backup.url=", "--yes")
+        order.start()
+        await_open_items(door)
+        await_backups(system)
+        order.stop()
+        assert "keeps: what the backup has from before that recovery" in recover(order)
+        order.start()
+        system.wait_until_whole()
+        assert answered(lambda: door.get(f"/orders/{lost}")).ok
+        await_backups(system)
+
+
+def test_the_other_microservices_keep_their_directories_when_the_coordination_shard_is_recovered(tmp_path):
+    with Microservices(tmp_path / "split", groups=[["payment", "drink", "sale", "customercenter"]]).start() as system:
+        door, order = system.gateway, system.nodes["order"]
+        place_with_key(door)
+        check_totals(door, 1, "payments")
+        for node in system.running():
+            node.stop()
+        said = recover(order, "--shard", "coordination")
+        assert "keep their data directories" in said and "empty" not in said and "move" not in said
+        for node in (order, door, system.nodes["payment"]):
+            node.launch()
+        system.wait_until_whole()
+        place_again(door)
+        check_totals(door, 2, "orders", "payments")
+        assert len({answered(lambda: node.get("/events", params={"from": "end"})).headers["Crema-History"] for node in system.running()}) == 1
+
+
 def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
     with Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 3}).start() as system:
         door, survivor = system.gateway, system.nodes["payment"]
@@ -201,13 +242,20 @@ def test_the_last_node_of_a_microservice_goes_on_alone(tmp_path):
         check_totals(survivor, 1, "payments")
         survivor.kill9()
         assert "The node payment-2 votes in the microservice 'payment'" in run("recover", "--data", survivor.data, "--yes").stderr
-        for name in ("payment-2", "payment-3"):
-            lose(system.nodes[name])
-        recover(survivor)
+        others = [system.nodes[name] for name in ("payment-2", "payment-3")]
+        for node in others:
+            node.kill9()
+        folder = re.search(r"move all files out of (shard-\d) in its data directory", recover(survivor))[1]
         survivor.start()
         place_again(door)
         check_totals(door, 2, "orders", "payments")
         books_balance(door)
+        for node in others:
+            shutil.rmtree(node.data / folder)
+            (node.data / folder).mkdir()
+            node.launch()
+        system.wait_until_whole()
+        check_totals(others[0], 2, "payments")
 
 
 def test_an_emptied_microservice_rebuilds_its_views_but_begins_without_its_aggregates_only_when_told_to(tmp_path):

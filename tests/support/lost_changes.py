@@ -7,8 +7,8 @@ from crema import run_ok
 
 
 @contextlib.contextmanager
-def losing_changes(node, *options):
-    """The node runs within the block. Then it is stopped, and recovered from the data that it had before. `options`: of the command."""
+def reverting(node):
+    """The node runs within the block. Then it is stopped, and gets back the data that it had before."""
     node.stop()
     before = shutil.copytree(node.data, node.directory / "before")
     node.start()
@@ -16,4 +16,11 @@ def losing_changes(node, *options):
     node.stop()
     shutil.rmtree(node.data)
     before.rename(node.data)
+
+
+@contextlib.contextmanager
+def losing_changes(node, *options):
+    """As reverting(), and then the node is recovered. `options`: of the command."""
+    with reverting(node):
+        yield
     run_ok("recover", "--yes", "--data", node.data, *options)

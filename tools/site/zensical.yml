@@ -78,6 +78,7 @@ nav:
       - Handle incidents:
           - docs/stuck.md
           - docs/operate/recover.md
+          - docs/operate/recover-details.md
           - docs/operate/crashes.md
           - docs/drills.md
           - Node errors:

@@ -15,7 +15,7 @@ struct data_arguments {
   std::string directory, restore_to, erasures, timeout = "30m";
   std::vector<std::string> microservices, recovered, subjects;
   std::uint32_t shards = 0;
-  bool rebuild_views = false, dry_run = false, replay = false, yes = false, list = false;
+  bool rebuild_views = false, dry_run = false, replay = false, yes = false, list = false, earlier_history = false;
 };
 
 // A copy of all data takes as long as it takes.
@@ -121,19 +121,21 @@ void add_backup(command_line& line, data_arguments& args) {
 
 void add_recover(command_line& line, data_arguments& args) {
   auto& c = line.add_command(line.root(), "recover", "Bring back a shard or microservice whose data are damaged, lost or reverted", [&] {
-    return line.does().recover({line.settings(), args.directory, args.recovered, args.yes});
+    return line.does().recover({line.settings(), args.directory, args.recovered, args.yes, args.earlier_history});
   });
-  c.add_option("--from", args.directory, "A single or continuous backup; default: backup.url")->type_name("BACKUP");
+  c.add_option("--from", args.directory, "A single or continuous backup; default: backup.url, or the one that the node last had")
+      ->type_name("BACKUP");
   c.add_option("--shard", args.recovered,
                "A microservice, a shard's number, or coordination; may be repeated. Default: those in the directory, or cluster.contexts")
       ->type_name("NAME|N")
       ->allow_extra_args(false);
+  c.add_flag("--earlier-history", args.earlier_history, "Take the events that an earlier recovery has given up, and lose those since then");
   c.add_flag("--yes", args.yes, "Recover. Without it, only print what would be kept and lost");
   line.take_system(c, "--system");
   line.take_settings(c);
   c.footer(
-      "Stop this node first; other microservices and shards keep running. If a majority of the shard's replicas still runs,\n"
-      "you do not need this command: start the node with an empty directory.\n"
+      "Stop this node first; other microservices and shards keep running. If each of this node's shards has a running majority\n"
+      "of other replicas, you do not need this command: move the node's directory away, and start the node.\n"
       "It keeps the directory (its data file and the intact part of its log), unless the backup has changes that this lacks.\n"
       "The node becomes the only member of the shard, in a new history. The former files are kept in the folder 'replaced'.\n"
       "Then start the node as usual, and settle what was lost with crema losses. See docs/operate/recover.md.\n"

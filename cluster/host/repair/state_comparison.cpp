@@ -17,7 +17,7 @@ using storage::table;
 constexpr std::string_view piece_key = "piece";
 
 // What a replica keeps about itself (replica.hpp, storage::state_position).
-bool is_own(table t, std::string_view key) noexcept { return t == table::applied && (key == "place" || key.starts_with("replica")); }
+bool is_own(table t, std::string_view key) noexcept { return t == table::applied && (key == "place" || key == "replica.identity"); }
 
 std::uint64_t hash(std::string_view bytes, std::uint64_t seed) noexcept { return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed); }
 

@@ -132,6 +132,10 @@ fn first_of<'a>(entries: impl Iterator<Item = &'a Entry>, bytes_max: Option<u64>
     entries.take_while(has_room).cloned().collect()
 }
 
+fn is_member(who: &ConfState, id: u64) -> bool {
+    who.voters.contains(&id) || who.voters_outgoing.contains(&id) || who.learners.contains(&id)
+}
+
 impl Storage for Log {
     fn initial_state(&self) -> Result<RaftState> {
         Ok(RaftState::new(self.vote.clone(), self.members.clone()))
@@ -175,18 +179,17 @@ impl Storage for Log {
         Ok(self.last)
     }
 
-    /// Each snapshot is sent once, since it is prepared for one receiver. A receiver rejects a snapshot that does not list it, but the
-    /// snapshot's membership may predate the change that added it.
+    /// Each snapshot is sent once, since it is prepared for one receiver. A receiver rejects a snapshot that does not list it, so a state
+    /// from before the change that added it is copied anew. Adding the receiver to the snapshot's members instead would give it other
+    /// members than all others have at that index, and it would store them.
     fn snapshot(&self, least: u64, to: u64) -> Result<Snapshot> {
+        // A leader may already use a change that is not committed. No copy of the state would have that change yet.
+        if !is_member(&self.members, to) {
+            return Err(Error::Store(StorageError::SnapshotTemporarilyUnavailable));
+        }
         let least = least.max(self.start).max(1);
         match self.snapshot.take() {
-            Some(mut s) if s.get_metadata().index >= least => {
-                let who = s.mut_metadata().mut_conf_state();
-                if !who.voters.contains(&to) && !who.voters_outgoing.contains(&to) && !who.learners.contains(&to) {
-                    who.learners.push(to);
-                }
-                Ok(s)
-            }
+            Some(s) if s.get_metadata().index >= least && is_member(s.get_metadata().get_conf_state(), to) => Ok(s),
             _ => {
                 self.wanted_snapshot.set(least);
                 Err(Error::Store(StorageError::SnapshotTemporarilyUnavailable))

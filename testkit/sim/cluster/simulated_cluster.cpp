@@ -10,12 +10,15 @@
 #include "core/declaration/microservices.hpp"
 #include "storage/kv/directory/data_directory.hpp"
 #include "storage/kv/faulty/faulty_store.hpp"
+#include "storage/kv/logged/commit_buffer.hpp"
 #include "storage/tables/stored_schema.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 
 namespace crema::sim {
 
 namespace {
+
+constexpr std::uint64_t compared_commit_bytes = 1U << 20U;  // of each replica
 
 void pass_actors_time(simulated_cluster::machine& m, std::chrono::milliseconds d) {
   for (auto& s : m.seats) s.runs ? s.actors.pass_time(d) : s.actors.clock().advance(d);
@@ -49,9 +52,10 @@ auto common_rows(const storage::store& state) {
   const auto now = state.read();
   for (std::size_t i = 0; i < storage::table_count; ++i) {
     const auto t = static_cast<storage::table>(i);
-    if (t == storage::table::applied) continue;  // how far its own log goes
     for (const auto at = now->open(t); at->next();) all.emplace(std::pair(t, std::string(at->key())), at->value());
   }
+  // Only these describe the replica itself: its place in its node's log, and its id.
+  for (const auto* const own : {"place", "replica.identity"}) all.erase({storage::table::applied, own});
   return all;
 }
 
@@ -119,6 +123,9 @@ cluster::node_dependencies simulated_cluster::parts_of(machine& m) {
   p.shard.on_failure = [&m](const std::string& why) { m.failure = why; };
   p.start_actors = std::bind_front(&simulated_cluster::start_actors, this, std::ref(m));
   if (plan_.before_start) plan_.before_start(m, p);
+  while (!plan_.is_standalone && p.recent_commits.size() < plan_.shards)
+    p.recent_commits.push_back(std::make_shared<storage::commit_buffer>(compared_commit_bytes));
+  for (shard_id shard = 0; shard < p.recent_commits.size(); ++shard) m.seats[shard].applied = {p.recent_commits[shard]};
   return p;
 }
 
@@ -221,6 +228,28 @@ void simulated_cluster::run_briefly() {
     if (!m.is_up() && now_ >= m.starts_at) start(m);
     run_process(m);
   }
+  for (auto& m : machines_)
+    for (shard_id shard = 0; shard < plan_.shards; ++shard) compare_new_commits(m, shard);
+}
+
+// A difference may be overwritten by a later commit, but the continuous backup would have it for good.
+void simulated_cluster::compare_new_commits(machine& m, shard_id shard) {
+  const auto commit_of = [shard](const machine& of, std::uint64_t index) {
+    const auto& commits = of.seats[shard].applied.commits;
+    const auto found = of.runs() && commits ? commits->after(index - 1, 1) : std::nullopt;
+    return found && !found->empty() ? found->front() : nullptr;
+  };
+  const auto cluster_of = [shard](machine& of) {
+    return cluster::read_replica_row(*of.member->host(shard).state().read()).value_or(cluster::replica_row{}).cluster;
+  };
+  auto& [commits, compared] = m.seats[shard].applied;
+  if (!m.runs() || !commits) return;
+  const auto held = commits->held();
+  for (auto index = std::max(std::exchange(compared, held.end), held.start) + 1; index <= held.end; ++index)
+    for (const auto own = commit_of(m, index); auto& other : machines_)
+      if (const auto same = commit_of(other, index); same && *same != *own && cluster_of(m) == cluster_of(other))
+        found_.add(name_of_node(m.index), " has written other bytes than ", name_of_node(other.index), " at index ", index, " of shard ",
+                   shard);
 }
 
 void simulated_cluster::skip(std::chrono::milliseconds d) {

@@ -29,6 +29,11 @@ class simulated_cluster {
     bool runs = false;
     std::shared_future<void> commit;            ///< the task of their journal
     std::optional<std::int64_t> commits_at_ms;  ///< only with plan::journals_linger; by their steady clock
+    /// The latest commits of the machine's replica, and up to which log index they have been compared with those of the others.
+    struct {
+      std::shared_ptr<storage::commit_buffer> commits;
+      std::uint64_t compared = 0;
+    } applied;
   };
   struct machine {
     std::size_t index = 0;
@@ -108,7 +113,7 @@ class simulated_cluster {
   bool has_work();
   /// Describes why the cluster is not quiescent. Empty if all nodes are up, replicas and leaders match the placement, and no replica lags.
   std::string why_not_converged();
-  /// Requires a quiescent cluster.
+  /// Compares all rows, which requires a quiescent cluster. Each moment compares what the replicas have written at each log index.
   void compare_replicas();
 
   struct counts {
@@ -125,6 +130,7 @@ class simulated_cluster {
   bool run_process(machine& m);
   bool take_step(machine& m, testing::rng& schedule, std::uint64_t commit_one_in);
   void reap_process();
+  void compare_new_commits(machine& m, shard_id shard);
   std::string why_not_converged(shard_id shard);
 
   const plan plan_;

@@ -257,7 +257,8 @@ TEST_CASE("cli: verify, recover and restore pass on their options and return the
   CHECK(crema({"recover", "--data", "/tmp/x"}, &s).code == 1);
   REQUIRE(s.recover);
   CHECK((s.recover->shards.empty() && s.recover->from.empty()));
-  CHECK(crema({"recover", "--from", "/backup", "--shard", "payment", "--shard", "0", "--yes"}, &s).code == 0);
+  CHECK(crema({"recover", "--from", "/backup", "--shard", "payment", "--shard", "0", "--earlier-history", "--yes"}, &s).code == 0);
+  CHECK(s.recover->earlier_history);
   CHECK(s.recover->from == "/backup");
   CHECK(s.recover->shards == std::vector<std::string>{"payment", "0"});
 

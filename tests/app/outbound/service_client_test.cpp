@@ -100,6 +100,18 @@ TEST_CASE("services: a request gets the URL, the secret and the trace, and its s
   CHECK(server.requests().at(2).count("Content-Type") == 0);
 }
 
+TEST_CASE("services: a request with an empty body has Content-Length if its method takes a body") {
+  const auto [method, length] =
+      GENERATE(table<std::string, std::string>({{"POST", "0"}, {"PUT", "0"}, {"PATCH", "0"}, {"GET", ""}, {"DELETE", ""}}));
+  CAPTURE(method);
+  receiver server({ok});
+  REQUIRE(setup(server.url("")).send({method, "/pay"}).response);
+  const auto got = server.requests().at(0);
+  CHECK(got.method_string() == method);
+  CHECK(std::string(got["Content-Length"]) == length);
+  CHECK(got.count("Content-Type") == 0);
+}
+
 TEST_CASE("services: only a repeatable request uses a connection again, and so can be sent twice") {
   const bool is_repeatable = GENERATE(false, true);
   forgetful_server server;
