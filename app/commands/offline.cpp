@@ -66,6 +66,7 @@ storage::node_store_options to_restore(const config::values& v, shard_id shards)
   auto o = store_options_of(v);
   for (auto* const bytes : {&o.log.log.segment_bytes, &o.state.preallocate_bytes}) *bytes /= shards;  // here each shard has its own
   o.state.to_restore = true;
+  o.log.log.ahead = false;  // no log is written beyond its first entry
   return o;
 }
 
@@ -170,14 +171,15 @@ void print_split_settings(const system_declaration& system, shard_id shards) {
 
 // Gives each microservice a data directory for its first node, which is the only member of its shards. The first one also gets the
 // coordination shard and the spare ones. Each directory names the clusters of all other shards, so no empty node can bootstrap them anew.
-void hand_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system, const config::values& v) {
+void hand_to_microservices(const std::vector<std::filesystem::path>& shards, const system_declaration& system, const config::values& v,
+                           const offline_environment& env) {
   const auto count = static_cast<shard_id>(shards.size());
   const auto directory = shards.front().parent_path();
   std::vector<std::uint64_t> clusters;
   for (shard_id s = 0; s < count; ++s) {
     storage::make_private_directories(storage::log_directory_of(shards[s]));  // it moves with the shard
     auto parts = cluster::replica_dependencies_of(shards[s], to_restore(v, count));
-    parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
+    parts.consensus.id = parts.storage.new_log_id = env.random() | 1U;
     cluster::make_replica(parts, {{parts.consensus.id}});
     clusters.push_back(parts.consensus.id);
   }
@@ -353,8 +355,9 @@ timestamp report_end(const storage::downloaded_backup& download, const storage::
 }
 
 struct restore_run {
+  const offline_environment& env;
   std::filesystem::path directory;
-  storage::job_options job = on_all_cores();
+  storage::job_options job = {storage::progress_to_stderr, env.cores};
   std::optional<storage::downloaded_backup> download = {};
   std::filesystem::path source = {};  // unless it is a bucket
   bool is_automatic = false;          // the node takes the shards from the directory
@@ -386,11 +389,11 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   storage::data_source source(from);
   source.cut = storage::choose_cut(source, as_stored);
   const auto complete_until = download ? report_end(*download, source, system) : timestamp{};
-  const auto upto = storage::resolve_target(source, system, target, actors::system_clock().wall(), complete_until);
+  const auto upto = storage::resolve_target(source, system, target, run.env.now(), complete_until);
   const auto erasures =
       storage::erasures_to_restore(source, read_erasure_lists(all, run.source, options.erasures), then, process::random_token());
   const auto targets = options.dry_run ? std::vector<std::filesystem::path>() : shard_directories_in(directory, system, then);
-  const auto now = actors::system_clock().wall();
+  const auto now = run.env.now();
   // Each microservice restores by itself, and all must note the same time. That of the last record then serves.
   const auto restored_at = run.is_automatic && !system.microservices.empty() ? timestamp{} : now;
   const auto origin = run.is_automatic ? storage::origin_of_automatic_restore(source) : 0;
@@ -399,12 +402,12 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
     if (!options.replay && !upto.sequence && then == before) try {
         if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
         return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system,
-                                        process::random_number(), run.job, restored_at, origin);
+                                        run.env.random(), run.job, restored_at, origin);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
     if (options.dry_run) return storage::plan_restore(source, system, upto, run.job, then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));
     try {
-      return storage::restore(source, storage::data_target(to), system, process::random_number(), upto, run.job, restored_at, origin);
+      return storage::restore(source, storage::data_target(to), system, run.env.random(), upto, run.job, restored_at, origin);
     } catch (const storage::restored_without_view& e) {  // a node can serve these data, so the remaining steps must follow
       if (run.is_automatic) throw;
       view_failure = e.what();
@@ -428,7 +431,7 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
     for (const auto& shard : targets)
       if (!run.source.empty()) storage::register_backup(shard, run.source);
   if (!targets.empty() && !system.microservices.empty())
-    hand_to_microservices(targets, system, options.settings);
+    hand_to_microservices(targets, system, options.settings, run.env);
   else if (targets.size() > 1)
     std::cout << with_program_name("To serve it: crema serve --data ") << directory.string() << " --set cluster.shards=" << then
               << "\nTo start a cluster from it, give it to one node, and start the others empty.\n";
@@ -455,12 +458,13 @@ int check_directory(const system_catalog& systems, const cli::restore_options& o
 
 storage::download_options download_options_of(const cli::restore_options& options, const std::filesystem::path& work,
                                               const restore_run& run) {
-  return {store_options_of(options.settings), options.to_time, work / "objects", run.job, offsite::parallel_requests};
+  return {store_options_of(options.settings), options.to_time, work / "objects", run.job, run.env.parallel_requests};
 }
 
 // Downloads a backup before it calls `use`. If that fails, what has been fetched stays for the next attempt.
-int with_local_backup(const cli::restore_options& options, const std::function<int(const cli::restore_options&, const restore_run&)>& use) {
-  restore_run run{options.settings.get_text("data.directory")};
+int with_local_backup(const offline_environment& env, const cli::restore_options& options,
+                      const std::function<int(const cli::restore_options&, const restore_run&)>& use) {
+  restore_run run{env, options.settings.get_text("data.directory")};
   auto from = config::settings_of(options.settings).backup;
   from.url = options.backup.string();
   if (from.url.find("://") == std::string::npos) run.source = options.backup;
@@ -517,13 +521,14 @@ int verify(const system_catalog& systems, const cli::verify_options& options) {
   if (options.rebuild_views && storage::has_backup(directory))
     storage::throw_format_error(with_program_name("a backup is never changed; 'crema restore --replay' derives its rows again"));
   const cli::restore_options source{options.system, options.settings, directory, {}, {}, true, {}};
-  return with_local_backup(source, [&](const auto& local, const auto&) { return verify_directory(systems, options, local.backup); });
+  return with_local_backup(real_environment(), source,
+                           [&](const auto& local, const auto&) { return verify_directory(systems, options, local.backup); });
 }
 
-int restore(const system_catalog& systems, const cli::restore_options& options) {
+int restore(const system_catalog& systems, const offline_environment& env, const cli::restore_options& options) {
   std::optional<storage::restore_destination> destination;
   if (!options.dry_run) destination.emplace(options.settings.get_text("data.directory"));
-  const auto result = with_local_backup(options, std::bind_front(restore_directory, std::cref(systems)));
+  const auto result = with_local_backup(env, options, std::bind_front(restore_directory, std::cref(systems)));
   if (destination) destination->finish();
   return result;
 }
@@ -544,7 +549,7 @@ bool restore_own_backup(const system_catalog& systems, const config::values& set
     if (stop.stop_requested()) throw storage::storage_error(storage::storage_errc::stopped, "it was stopped; the next start resumes");
     storage::progress_to_stderr(what, per_mille);
   };
-  restore_run run{to, {progress, process::available_cores()}, {}, {}, true};
+  restore_run run{real_environment(), to, {progress, process::available_cores()}, {}, {}, true};
   run.download = storage::download_backup(objects, *history, assembled.path, download_options_of(options, work, run));
   restore_directory(systems, options, run);
   if (const auto later = storage::find_backup(objects, folder); later && later->last_written_ms() != history->last_written_ms())
@@ -553,7 +558,7 @@ bool restore_own_backup(const system_catalog& systems, const config::values& set
 }
 
 int check_upgrade(const system_catalog& systems, const cli::restore_options& options) {
-  return with_local_backup(options, [&](const auto& local, const auto&) { return check_directory(systems, local); });
+  return with_local_backup(real_environment(), options, [&](const auto& local, const auto&) { return check_directory(systems, local); });
 }
 
 int make_certificates(const std::filesystem::path& directory, const std::vector<std::string>& names) {

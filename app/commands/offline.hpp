@@ -5,6 +5,7 @@
 #include <stop_token>
 
 #include "app/cli/cli.hpp"
+#include "app/commands/offline_environment.hpp"
 #include "app/commands/system_catalog.hpp"
 #include "storage/backup/retry_policy.hpp"
 
@@ -14,7 +15,7 @@ namespace crema::commands {
 storage::retry_policy patiently(const std::stop_token& stop);
 
 int verify(const system_catalog& systems, const cli::verify_options& options);
-int restore(const system_catalog& systems, const cli::restore_options& options);
+int restore(const system_catalog& systems, const offline_environment& env, const cli::restore_options& options);
 /// Restores `backup.url` with the shards and microservices that the settings give, into the new directory `to`. Returns false if that place
 /// has no backup. `folder`: empty, or "hotel/". `work` keeps what an interrupted call has downloaded.
 bool restore_own_backup(const system_catalog& systems, const config::values& settings, const std::string& system, const std::string& folder,

@@ -31,6 +31,9 @@ definition::definition(const std::string& name) : system(name) {
   partner = (next.empty() ? j : next).at("partner");
   stopped_partner = j.value("down", json::object()).value("partner", partner);
   later = j.at("later");
+  root = j.at("diskLoss").at("root");
+  const auto& c = j.at("diskLoss").at("change");
+  change = {c.at("of"), c.value("collection", orders), c.at("method"), c.value("body", json())};
   const auto& b = j.at("breaker");
   breaker.config = b.at("config");
   breaker.settings = embedded_json(breaker.config).front();

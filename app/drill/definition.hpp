@@ -25,6 +25,14 @@ struct definition {
   std::string stopped_partner;  ///< the same, or a context that it calls, if the original stopped that one
   std::string later;            ///< a context that receives a durable message for each order
 
+  std::string root;  ///< the context of the orders
+
+  /// A request that changes an aggregate which an open item may fence.
+  struct command {
+    std::string context, collection, method;
+    json body;
+  } change;
+
   struct overload {
     std::string config;          ///< a file in config/
     json settings;               ///< of the one context in that file

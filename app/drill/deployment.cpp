@@ -118,12 +118,13 @@ bool deployment::has_balanced_leaders() const {
   return std::ranges::all_of(nodes_, [&](const node& n) { return leaders.contains(n.name); });
 }
 
-response deployment::send_to(const node& n, const std::string& method, const std::string& path, const json& body) const {
+response deployment::send_to(const node& n, const std::string& method, const std::string& path, const json& body,
+                             const std::string& key) const {
   outbound::request r{.method = method, .url = "http://" + n.address + path};
   if (path.starts_with("/actuator/") || path == "/makeZombie")
     r.headers.push_back("Authorization: Bearer " + token_);
   else if (method != "GET")
-    r.headers.push_back("Idempotency-Key: " + process::random_token());
+    r.headers.push_back("Idempotency-Key: " + (key.empty() ? process::random_token() : key));
   if (!body.is_null()) r.body = body.dump();
   r.time_limit = wait_max;
   r.body_bytes_max = response_bytes_max;
@@ -134,10 +135,10 @@ response deployment::send_to(const node& n, const std::string& method, const std
   return {received.error.empty() ? received.status : 0, received.sent, parsed.is_structured() ? std::move(parsed) : json::object()};
 }
 
-response deployment::send(const std::string& method, const std::string& path, const json& body) const {
+response deployment::send(const std::string& method, const std::string& path, const json& body, const std::string& key) const {
   auto at = turn_++;
   for (const auto end = at + upstreams_.size(); at < end && !upstreams_[at % upstreams_.size()]->is_ready;) ++at;
-  return send_to(*upstreams_[at % upstreams_.size()], method, path, body);
+  return send_to(*upstreams_[at % upstreams_.size()], method, path, body, key);
 }
 
 json deployment::request(const std::string& method, const std::string& path, const json& body) const {

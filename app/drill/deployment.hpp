@@ -32,7 +32,8 @@ class deployment {
   explicit deployment(const definition& system, const json& settings = json::object());
 
   /// Sends a request to the gateway or to the next ready node, on a new connection, without retries.
-  response send(const std::string& method, const std::string& path, const json& body = nullptr) const;
+  /// `key`: its Idempotency-Key; empty: a new one.
+  response send(const std::string& method, const std::string& path, const json& body = nullptr, const std::string& key = {}) const;
   /// For preparation and inspection: retries after 503, and throws unless the request succeeds.
   json request(const std::string& method, const std::string& path, const json& body = nullptr) const;
 
@@ -89,7 +90,7 @@ class deployment {
   void start_again(node& n);
   void await_ready(const node& n);
   int await_exit(pid_t child, const std::string& name);
-  response send_to(const node& n, const std::string& method, const std::string& path, const json& body) const;
+  response send_to(const node& n, const std::string& method, const std::string& path, const json& body, const std::string& key = {}) const;
   [[noreturn]] void fail(const std::string& name, const std::string& problem) const;
 
   workspace workspace_;

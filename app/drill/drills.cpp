@@ -4,6 +4,8 @@
 #include <charconv>
 #include <csignal>
 #include <iostream>
+#include <map>
+#include <optional>
 #include <set>
 #include <sstream>
 
@@ -585,10 +587,75 @@ void lose_all_disks(const definition& system, milliseconds time, report& out) {
                " accepted orders, from the last " + decimal(elapsed(lost_at - first_missing).count(), 2) + " s.");
 }
 
-void recover_microservice(deployment& nodes, workload& load, const std::string& name, bool is_needed, milliseconds phase, report& out) {
-  const auto is_backed_up = [&] {  // a node has an age only once all its shards have a base backup
-    return std::ranges::all_of(nodes.health_of_each("backup"),
-                               [](const json& backup) { return backup.value("status", "") == "UP" && backup.contains("ageMs"); });
+json open_items(const deployment& nodes) { return nodes.request("GET", "/actuator/losses").at("open"); }
+
+// "order/7" is 7 in the context "order".
+std::optional<std::uint64_t> number_in(const std::string& context, const std::string& aggregate) {
+  if (!aggregate.starts_with(context + "/")) return std::nullopt;
+  return std::stoull(aggregate.substr(context.size() + 1));
+}
+
+// A book differs for each conversation that is neither whole nor absent. It lists only its oldest differences, but counts all.
+bool are_all_differences_open_items(const deployment& nodes) {
+  std::map<std::string, std::set<std::uint64_t>> numbers;  // by book
+  for (const auto& item : open_items(nodes))
+    for (const auto& [book, of_item] : item.at("numbers").items()) numbers[book].merge(of_item.get<std::set<std::uint64_t>>());
+  const auto report = nodes.request("GET", "/actuator/books");
+  return std::ranges::all_of(report.at("books"), [&](const json& book) {
+    const auto& open = numbers[book.at("name")];
+    return book.at("open") <= open.size() && std::ranges::all_of(book.at("differences"), [&](const json& difference) {
+             const std::string of = difference.at("of");
+             return open.contains(std::stoull(of.substr(of.rfind('/') + 1)));
+           });
+  });
+}
+
+void check_fences(const deployment& nodes, const definition::command& change, const json& items, report& out) {
+  std::size_t named = 0, fenced = 0;
+  for (const auto& item : items)
+    for (const auto& aggregate : item.at("aggregates")) {
+      const auto number = number_in(change.context, aggregate);
+      if (!number) continue;
+      const auto path = "/" + change.collection + "/" + std::to_string(*number);
+      if (nodes.send("GET", path).status == 404) continue;  // it was lost
+      ++named;
+      if (nodes.send(change.method, path, change.body).is_fenced()) ++fenced;
+    }
+  if (named > 0)
+    out.check(fenced == named, "Each " + change.context + " that an open item names rejects a change as fenced (" + std::to_string(fenced) +
+                                   " of " + std::to_string(named) + ")");
+}
+
+// Whether an item is open depends on the moment of the loss. The others list them before a recovered shard serves.
+void check_open_items(deployment& nodes, workload& load, const definition& system, report& out) {
+  const bool are_covered = nodes.eventually([&] { return are_all_differences_open_items(nodes); });
+  const auto items = open_items(nodes);
+  out.check(are_covered, "Each order is whole, absent, or one of the " + std::to_string(items.size()) + " open items");
+  check_fences(nodes, system.change, items, out);
+  std::set<std::uint64_t> orders;
+  for (const auto& item : items)
+    if (const auto number = number_in(system.root, item.at("id"))) orders.insert(*number);
+  print_line("Repeating the accepted requests, each under its Idempotency-Key");
+  load.repeat_accepted(orders, out);
+}
+
+void write_off_open_items(deployment& nodes, report& out) {
+  print_line("Writing off the open items, as 'crema losses write-off --all' does");
+  std::size_t written_off = 0;
+  const bool is_settled = nodes.eventually([&] {
+    if (open_items(nodes).empty()) return true;
+    written_off += nodes.request("POST", "/actuator/losses/write-off", {{"all", true}, {"reason", "a drill"}}).at("settled").size();
+    return false;
+  });
+  out.check(is_settled, "No item stays open (" + std::to_string(written_off) + " written off)");
+}
+
+void recover_microservice(deployment& nodes, workload& load, const definition& system, const std::string& name, milliseconds phase,
+                          report& out) {
+  const auto is_backed_up = [&, since = steady_clock::now()] {  // a node has an age only once all its shards have a base backup
+    return std::ranges::all_of(nodes.health_of_each("backup"), [&, asked_at = steady_clock::now()](const json& backup) {
+      return backup.value("status", "") == "UP" && backup.contains("ageMs") && asked_at - milliseconds(backup.at("ageMs")) > since;
+    });
   };
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
     out.check(nodes.eventually(is_backed_up) && keep_accepting(nodes, load, phase), "Orders are accepted, and " + name + " is backed up");
@@ -596,27 +663,26 @@ void recover_microservice(deployment& nodes, workload& load, const std::string& 
     print_line("Deleting its data directory, and running: crema recover --shard " + name + " --yes");
     nodes.recover_from_backup(name);
     start_microservice(nodes, name, out);
-    out.check(keep_accepting(nodes, load, phase), "Orders are accepted after its recovery");
+    nodes.wait_until(steady_clock::now() + phase);
   });
   out.add_row(name + " loses its disk", counted);
-  if (!is_needed) out.check(counted.all_accepted(), "All orders are accepted meanwhile, because they do not need " + name);
+  if (name == system.later) out.check(counted.all_accepted(), "All orders are accepted meanwhile, because they do not need " + name);
+  check_open_items(nodes, load, system, out);
+  write_off_open_items(nodes, out);
+  out.check(nodes.pass_barrier(), "All messages are delivered");
 }
 
-// Whether an item is open depends on the moment of the loss. The others list them before a recovered shard serves.
 void lose_microservice_disks(const definition& system, milliseconds time, report& out) {
   deployment nodes(system, {{"backup", {{"url", deployment::backup_directory}}}});
   workload load(nodes, system, workload::kind::orders);
-  recover_microservice(nodes, load, system.later, false, time / 4, out);
-  if (system.follow_up.empty()) recover_microservice(nodes, load, system.partner, true, time / 4, out);
-  std::size_t written_off = 0;
-  out.check(nodes.pass_barrier(), "All messages to " + system.later + " are delivered");
-  print_line("Writing off the open items, as 'crema losses write-off --all' does");
-  const bool is_settled = nodes.eventually([&] {
-    if (nodes.request("GET", "/actuator/losses").at("open").empty()) return true;
-    written_off += nodes.request("POST", "/actuator/losses/write-off", {{"all", true}, {"reason", "a drill"}}).at("settled").size();
-    return false;
-  });
-  out.check(is_settled, "No item stays open (" + std::to_string(written_off) + " written off)");
+  const auto phase = time / 6;
+  recover_microservice(nodes, load, system, system.later, phase, out);
+  if (system.follow_up.empty()) recover_microservice(nodes, load, system, system.partner, phase, out);
+  out.check(load.write_off_missing().empty(), "No accepted order is missing, because " + system.root + " has kept its disk");
+  recover_microservice(nodes, load, system, system.root, phase, out);
+  load.write_off_missing();
+  load.run(steady_customers, steady_pause_max,
+           [&] { out.check(keep_accepting(nodes, load, milliseconds(0)), "Orders are accepted after the recoveries"); });
   load.verify(out);
 }
 

@@ -13,6 +13,7 @@ struct response {
   nlohmann::json body;  ///< an empty object if it is not JSON
 
   bool is_success() const { return status / 100 == 2; }
+  bool is_fenced() const { return status == 409 && body.value("type", "").ends_with("fenced"); }
   /// The request may or may not have been executed (docs/http.md#request-outcomes). Its status can be 503.
   bool has_unknown_outcome() const { return status == 0 ? sent : body.value("outcome", "") == "unknown"; }
 };

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <random>
 #include <thread>
+#include <utility>
 
 #include "core/base/process/process.hpp"
 
@@ -110,13 +111,17 @@ void workload::send_follow_up(const std::stop_token& stop) {
 }
 
 void workload::measure(const std::string& method, const std::string& path, const json& body) {
+  const auto key = process::random_token();
   const auto start = steady_clock::now();
-  const auto response = nodes_.send(method, path, body);
+  const auto response = nodes_.send(method, path, body, key);
   const auto latency = steady_clock::now() - start;
   const lock_guard lock(mutex_);
   tally_.add(response, latency);
-  if (response.is_success()) accepted_at_[accepted_ids_.emplace_back(id_of(response.body))] = start + latency;
   if (response.has_unknown_outcome()) ++unknown_outcomes_;
+  if (!response.is_success()) return;
+  const auto id = accepted_ids_.emplace_back(id_of(response.body));
+  accepted_at_[id] = start + latency;
+  to_repeat_[id] = {method, path, key, body};
 }
 
 std::vector<std::uint64_t> workload::stored_ids() const {
@@ -142,6 +147,36 @@ std::vector<steady_clock::time_point> workload::write_off_missing() {
   for (const auto& [id, at] : missing) times.push_back(at);
   std::ranges::sort(times);
   return times;
+}
+
+// A request that was lost in all microservices is executed again, which is its first effect.
+void workload::repeat_accepted(const std::set<std::uint64_t>& in_open_items, report& to) {
+  auto with_effect = in_open_items;
+  for (const auto id : stored_ids()) with_effect.insert(id);
+  unique_lock lock(mutex_);
+  const auto requests = std::exchange(to_repeat_, {});
+  lock.unlock();
+  std::size_t replayed = 0, fenced = 0, executed = 0;
+  for (const auto& [id, request] : requests) {
+    response answer;
+    nodes_.eventually([&, &r = request] {
+      answer = nodes_.send(r.method, r.path, r.body, r.key);
+      return answer.status != 0 && answer.status < 500;
+    });
+    if (answer.is_fenced()) ++fenced;
+    if (!answer.is_success()) continue;
+    const auto new_id = id_of(answer.body);
+    if (new_id == id) {
+      ++replayed;
+      continue;
+    }
+    if (!with_effect.contains(id)) ++executed;
+    const lock_guard relock(mutex_);
+    accepted_at_[accepted_ids_.emplace_back(new_id)] = steady_clock::now();
+  }
+  to.check(replayed + fenced + executed == requests.size(),
+           "No repeated request takes effect twice (of " + std::to_string(requests.size()) + ": " + std::to_string(replayed) +
+               " replayed, " + std::to_string(fenced) + " fenced, " + std::to_string(executed) + " lost entirely and executed again)");
 }
 
 void workload::verify(report& to) {

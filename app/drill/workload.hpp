@@ -10,6 +10,7 @@
 #include <exception>
 #include <functional>
 #include <map>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -36,10 +37,18 @@ class workload {
   tally so_far() const;
   /// When each request was accepted that is not stored, oldest first. verify() then reports these as lost, and passes.
   std::vector<steady_clock::time_point> write_off_missing();
+  /// Sends each request again that was accepted since the last call, under its Idempotency-Key, and checks that none takes effect twice.
+  /// `in_open_items`: the ids of the orders that have surviving steps, even if they are not stored.
+  void repeat_accepted(const std::set<std::uint64_t>& in_open_items, report& to);
   /// Checks that the stored rows match the responses of all runs, and that the books balance.
   void verify(report& to);
 
  private:
+  struct keyed_request {
+    std::string method, path, key;
+    json body;
+  };
+
   void run_customer(const std::stop_token& stop, std::chrono::milliseconds pause_max);
   bool pause(const std::stop_token& stop, elapsed time);
   json next_order();
@@ -59,6 +68,7 @@ class workload {
   tally tally_ GUARDED_BY(mutex_);
   std::vector<std::uint64_t> accepted_ids_ GUARDED_BY(mutex_);
   std::map<std::uint64_t, steady_clock::time_point> accepted_at_ GUARDED_BY(mutex_);  ///< by id
+  std::map<std::uint64_t, keyed_request> to_repeat_ GUARDED_BY(mutex_);               ///< by id
   std::size_t unknown_outcomes_ GUARDED_BY(mutex_) = 0, lost_ GUARDED_BY(mutex_) = 0;
   std::exception_ptr error_ GUARDED_BY(mutex_);  ///< of a customer; run() throws it
 };

@@ -1,13 +1,9 @@
 #include "recovery/commands/recover.hpp"
 
-#include <netdb.h>
-#include <sys/socket.h>
-
 #include <fstream>
 #include <iostream>
 #include <set>
 
-#include "actors/execution/clock.hpp"
 #include "app/backup/backup_location.hpp"
 #include "cluster/host/members/membership.hpp"
 #include "cluster/node/hosted_shard.hpp"
@@ -97,29 +93,13 @@ void replace_files(const fs::path& directory) {
   storage::sync_path(directory);
 }
 
-bool accepts_connections(const std::string& address) {
-  const auto colon = address.rfind(':');
-  auto host = address.substr(0, colon);
-  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  addrinfo wanted{}, *found = nullptr;
-  wanted.ai_socktype = SOCK_STREAM;
-  if (getaddrinfo(host.c_str(), address.substr(colon + 1).c_str(), &wanted, &found) != 0) return false;
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
-  for (const auto* at = found; at != nullptr; at = at->ai_next) {
-    const storage::file_descriptor link(socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, at->ai_protocol));
-    const timeval connect_limit{2, 0};
-    setsockopt(link.get(), SOL_SOCKET, SO_SNDTIMEO, &connect_limit, sizeof connect_limit);
-    if (connect(link.get(), at->ai_addr, at->ai_addrlen) == 0) return true;
-  }
-  return false;
-}
-
 bool is_cluster_source(const shard_source& s) { return s.data && has_peers(*s.data->read()); }
 
 class recovery_plan {
  public:
-  recovery_plan(const system_catalog& systems, const cli::recover_options& options, fs::path work)
+  recovery_plan(const system_catalog& systems, const offline_environment& env, const cli::recover_options& options, fs::path work)
       : systems_(systems),
+        env_(env),
         options_(options),
         settings_(config::settings_of(options.settings)),
         directory_(settings_.data_directory),
@@ -152,7 +132,7 @@ class recovery_plan {
     const auto folder_of = [&](shard_id s) { return making / storage::name_of_shard(s); };
     fs::remove_all(making);
     storage::make_private_directories(making);
-    const auto now = actors::system_clock().wall();
+    const auto now = env_.now();
     for (const auto& [shard, source] : chosen_)
       if (source != nullptr) make_shard(*source, source != &own_[shard], folder_of(shard), now);
     for (const auto& [shard, own] : own_) {  // a replica that still waits for its first state cannot be verified without its log
@@ -195,7 +175,7 @@ class recovery_plan {
     locate_backup();
     const auto& url = settings_.backup.url;
     if (url.empty()) return;
-    if (url.find("://") != std::string::npos || storage::has_backup(url)) backup_.emplace(settings_.backup, settings_.store, work_);
+    if (url.find("://") != std::string::npos || storage::has_backup(url)) backup_.emplace(settings_.backup, settings_.store, work_, env_);
     if (backup_ && backup_->history()) return;
     throw config::config_error("there is no backup at " + url + ", or it has no base backup yet; mount it, give another one with --from, " +
                                "or go on without a backup: --set backup.url=");
@@ -459,7 +439,7 @@ class recovery_plan {
     const auto voters = voters_of(shard, source);
     if (voters.size() == 1 && &source == &own_[shard]) return;
     for (const auto& [name, node] : voters)
-      if (name != settings_.cluster.node && accepts_connections(node.address))
+      if (name != settings_.cluster.node && env_.accepts_connections(node.address))
         throw storage::storage_error(
             storage::storage_errc::unsupported,
             "The node " + name + " votes in " + describe_shard(system_, {shard, count_}) + ", and runs at " + node.address +
@@ -499,7 +479,7 @@ class recovery_plan {
     if (is_cluster_ && !own.is_used()) return;
     const auto voters = voters_of(shard, own);
     const auto can_be_spared = [&] {
-      return 2 * std::ranges::count_if(voters, [](const auto& node) { return accepts_connections(node.second.address); }) >
+      return 2 * std::ranges::count_if(voters, [this](const auto& node) { return env_.accepts_connections(node.second.address); }) >
              std::ssize(voters);
     };
     if (can_open(own) && !(is_shared(shard) && can_be_spared())) {
@@ -528,7 +508,7 @@ class recovery_plan {
       storage::accept_copy(*state, to);
       const auto tx = state->write();
       storage::add_ancestors(*tx, source.replaces);
-      storage::begin_recovery(*tx, process::random_number(), now);
+      storage::begin_recovery(*tx, env_.random(), now);
       // The continuous backup may have later commits, and would refuse others with their indexes. No log has one for each microsecond.
       const auto index = storage::read_state_position(*tx).value().index;
       const auto ahead = std::max(index, static_cast<std::uint64_t>(now.ms) * 1000);
@@ -538,12 +518,13 @@ class recovery_plan {
     if (!is_cluster_) return;
     storage::make_private_directories(storage::log_directory_of(to));  // the node moves its entries to its own log
     auto parts = cluster::replica_dependencies_of(to, settings_.store);
-    parts.consensus.id = parts.storage.new_log_id = process::random_number() | 1U;
+    parts.consensus.id = parts.storage.new_log_id = env_.random() | 1U;
     parts.started_at = now;
     cluster::make_successor(parts);
   }
 
   const system_catalog& systems_;
+  const offline_environment& env_;
   const cli::recover_options& options_;
   config::node_settings settings_;
   const fs::path directory_, work_;
@@ -563,7 +544,7 @@ class recovery_plan {
 
 }  // namespace
 
-int recover(const system_catalog& systems, const cli::recover_options& options) {
+int recover(const system_catalog& systems, const offline_environment& env, const cli::recover_options& options) {
   const fs::path directory = options.settings.get_text("data.directory");
   storage::require_one_system(directory);
   storage::refuse_shard_directory(directory);
@@ -581,7 +562,7 @@ int recover(const system_catalog& systems, const cli::recover_options& options) 
     storage::make_private_directories(work);
     no_other_recovery.emplace(work);
     try {
-      recovery_plan recovery(systems, options, work);
+      recovery_plan recovery(systems, env, options, work);
       recovery.plan();
       if (options.yes) recovery.prepare();
     } catch (const std::exception&) {

@@ -6,12 +6,13 @@
 #include <filesystem>
 
 #include "app/cli/cli.hpp"
+#include "app/commands/offline_environment.hpp"
 #include "app/commands/system_catalog.hpp"
 
 namespace crema::commands {
 
 /// Returns the exit code. Throws config::config_error, std::runtime_error.
-int recover(const system_catalog& systems, const cli::recover_options& options);
+int recover(const system_catalog& systems, const offline_environment& env, const cli::recover_options& options);
 
 /// Throws storage_error (format) if recover() was interrupted while it replaced the files of this data directory.
 void require_finished_recovery(const std::filesystem::path& directory);

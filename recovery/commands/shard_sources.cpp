@@ -6,7 +6,6 @@
 #include "app/commands/offline.hpp"
 #include "cluster/host/members/membership.hpp"
 #include "cluster/replica.hpp"
-#include "core/base/process/process.hpp"
 #include "core/encoding/json.hpp"
 #include "recovery/tables/history.hpp"
 #include "recovery/tables/lineage.hpp"
@@ -110,8 +109,10 @@ shard_source read_own_shard(const std::filesystem::path& shard, const storage::n
   return unusable_source(shard, e.what());
 }
 
-backup_shards::backup_shards(const offsite::backup_settings& from, storage::node_store_options options, std::filesystem::path work)
-    : options_(std::move(options)),
+backup_shards::backup_shards(const offsite::backup_settings& from, storage::node_store_options options, std::filesystem::path work,
+                             const offline_environment& env)
+    : env_(env),
+      options_(std::move(options)),
       work_(std::move(work)),
       place_(offsite::open_object_store(from, 0, {})),
       objects_(*place_, patiently({})),
@@ -131,7 +132,7 @@ shard_source& backup_shards::download(const storage::stored_history& from, shard
   std::filesystem::remove_all(folder);
   const auto download = storage::download_backup(
       objects_, from, folder,
-      {options_, {}, work_ / "objects", {storage::progress_to_stderr, process::available_cores()}, offsite::parallel_requests, shard});
+      {options_, {}, work_ / "objects", {storage::progress_to_stderr, env_.cores}, env_.parallel_requests, shard});
   auto& stored =
       downloaded_[key] = {to, open_state_to_read(to, options_), {}, "the changes after " + to_iso_text(download.until()) + ", if any"};
   stored.term = term_of_state(*stored.data);

@@ -11,6 +11,7 @@
 #include <crema/placement.hpp>
 #include <crema/record.hpp>
 #include "app/backup/settings.hpp"
+#include "app/commands/offline_environment.hpp"
 #include "storage/backup/retrying_store.hpp"
 #include "storage/backup/stored_history.hpp"
 #include "storage/node_store.hpp"
@@ -47,7 +48,8 @@ shard_source read_own_shard(const std::filesystem::path& shard, const storage::n
 class backup_shards {
  public:
   /// `work`: a directory for the downloads.
-  backup_shards(const offsite::backup_settings& from, storage::node_store_options options, std::filesystem::path work);
+  backup_shards(const offsite::backup_settings& from, storage::node_store_options options, std::filesystem::path work,
+                const offline_environment& env);
 
   /// Nothing: the place has no backup yet.
   const std::optional<storage::stored_history>& history() const noexcept { return history_; }
@@ -60,6 +62,7 @@ class backup_shards {
   shard_source& download(const storage::stored_history& from, shard_id shard);
   std::optional<storage::stored_history> last_history_before(shard_id shard, std::uint64_t index) const;
 
+  const offline_environment& env_;
   const storage::node_store_options options_;
   const std::filesystem::path work_;
   const std::unique_ptr<storage::object_store> place_;

@@ -88,7 +88,9 @@ def test_a_lost_disk_is_restored_and_the_missing_orders_are_counted(tmp_path):
     stored, missing = (int(re.search(rf"{text}(\d+) of {accepted}\b", done.stdout)[1]) for text in (r"is stored \(", "Missing: "))
     assert stored > 0 and stored + missing == accepted
     assert (f"{missing} accepted requests are lost" if missing else "Every accepted request is stored") in done.stdout
-    assert re.findall(r"crema recover --shard (\w+)", done.stdout) == ["drink", "payment"] and "No item stays open" in done.stdout
+    assert re.findall(r"crema recover --shard (\w+)", done.stdout) == ["drink", "payment", "order"]
+    for check in ("Each order is whole, absent, or one of the", "No repeated request takes effect twice", "No item stays open"):
+        assert done.stdout.count(f"ok  {check}") == 3
 
 
 @pytest.mark.parametrize("send, number", [(os.killpg, signal.SIGINT), (os.kill, signal.SIGKILL), (os.killpg, signal.SIGKILL)],

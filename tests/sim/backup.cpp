@@ -7,7 +7,6 @@
 
 #include "recovery/restore/restore.hpp"
 #include "recovery/restore/restored_erasures.hpp"
-#include "storage/backup/backup_scheduler.hpp"
 #include "storage/backup/download.hpp"
 #include "storage/journal/journal_follower.hpp"
 #include "storage/kv/directory/data_directory.hpp"
@@ -15,6 +14,7 @@
 #include "storage/maintenance/shard_set.hpp"
 #include "testkit/sim/cluster/simulated_cluster.hpp"
 #include "testkit/sim/simulation.hpp"
+#include "tests/sim/cluster_backup.hpp"
 #include "tests/sim/workloads.hpp"
 
 namespace crema::sim {
@@ -102,14 +102,6 @@ class faulty_bucket final : public storage::object_store {
   const std::function<bool(std::chrono::milliseconds)> wait_;
 };
 
-// Within a task. Returns false once the process is killed.
-bool sleep_in(process& life, std::chrono::milliseconds time) {
-  std::promise<void> never, done;
-  if (time > 0ms) life.wait(never.get_future().share(), time);
-  done.set_value();
-  return life.wait(done.get_future().share(), 0ms);
-}
-
 class backup_check {
  public:
   backup_check(std::uint64_t seed, backup_run& out)
@@ -118,7 +110,7 @@ class backup_check {
   void run() {
     constexpr int rounds = 8;
     cluster_.calm();
-    await("the first backup", [&] { return reported_ms_ > 0; });
+    await("the first backup", [&] { return backup_.restorable_until_ms() > 0; });
     for (int round = 0; round < rounds && out_.found.none(); ++round) {
       is_open_ = !random_.one_in(4);
       fault_ = static_cast<store_fault>(random_.below(6));
@@ -133,7 +125,7 @@ class backup_check {
     if (random_.one_in(2)) replace_leader_after_a_base_backup();
     skipped_ms_ += std::chrono::milliseconds(1h).count();  // ends each back-off
     await("rest", [&] { return !cluster_.has_work() && cluster_.why_not_converged().empty(); });
-    await("a complete backup", [this, now_ms = clock_ms()] { return reported_ms_ > now_ms; });
+    await("a complete backup", [this, now_ms = clock_ms()] { return backup_.restorable_until_ms() > now_ms; });
     check_restore();
     fault_ = store_fault::cuts_listings;
     faulty_bucket objects(bucket_, fault_, random_.below(simulated_cluster::never), [](auto) { return true; });
@@ -145,12 +137,6 @@ class backup_check {
 
  private:
   using machine = simulated_cluster::machine;
-  struct node_backup {
-    std::vector<std::shared_ptr<storage::commit_buffer>> commits;
-    std::optional<faulty_bucket> objects;
-    std::optional<storage::backup_scheduler> scheduler;
-    std::vector<std::uint64_t> compared;  // by shard: a log index
-  };
   struct customer {
     exchange_ptr order;
     std::optional<std::int64_t> ordered_ms = {}, erased_ms = {};
@@ -162,10 +148,8 @@ class backup_check {
     for (const auto& setting : system_->settings) p.actors.system[setting.name] = setting.default_value;
     p.actors.partitions = 1;
     p.before_start = [this](machine& m, cluster::node_dependencies& parts) {
-      auto& backup = *(backups_[m.index] = std::make_unique<node_backup>());
-      while (backup.commits.size() < shards_) backup.commits.push_back(std::make_shared<storage::commit_buffer>(1U << 20U));
-      backup.compared.resize(shards_);
-      parts.recent_commits = backup.commits;
+      backup_.before_start(m, parts);
+      compared_[m.index].assign(shards_, 0);
     };
     return p;
   }
@@ -177,42 +161,6 @@ class backup_check {
 
   std::int64_t clock_ms() const {
     return 1 + backup_clock_speed * static_cast<std::int64_t>(cluster_.now()) * moment.count() + skipped_ms_;
-  }
-
-  void start_backup(machine& m, node_backup& backup) {
-    auto& life = *m.life;
-    std::vector<storage::backup_scheduler::source> shards;
-    for (shard_id shard = 0; shard < shards_; ++shard) {
-      auto& host = m.member->host(shard);
-      const auto directory = cluster_.directory_of(m) / storage::name_of_shard(shard);
-      shards.push_back({host.state(), *backup.commits[shard], directory, [&host] { return host.leads(); }});
-    }
-    const auto clock = std::bind_front(&backup_check::clock_ms, this);
-    const auto pause = [&life](std::chrono::milliseconds time, const std::string& /*error*/ = {}) {
-      return sleep_in(life, time / backup_clock_speed);
-    };
-    auto& objects = backup.objects.emplace(bucket_, fault_, life.random(), std::bind_front(sleep_in, std::ref(life)));
-    auto& scheduler = backup.scheduler.emplace(storage::backup_scheduler::parts{objects,
-                                                                                1h,
-                                                                                1h,
-                                                                                simulated_cluster::store_options(),
-                                                                                "",
-                                                                                [&m] { return std::string(m.member->facade().history()); },
-                                                                                shards,
-                                                                                clock,
-                                                                                clock,
-                                                                                {3, [&life] { return life.random(); }, pause},
-                                                                                1,
-                                                                                [&m] { return m.member->facade().next_offset(); }});
-    const auto repeat = [&](std::function<void()> work) {
-      life.start_task([pause, work = std::move(work)] {
-        while (pause(storage::backup_scheduler::send_interval)) work();
-      });
-    };
-    for (shard_id shard = 0; shard < shards_; ++shard) {
-      repeat([&scheduler, shard] { scheduler.follow_commits(shard); });
-      repeat([&scheduler, shard] { scheduler.maintain(shard); });
-    }
   }
 
   // Readiness needs only one shard.
@@ -285,18 +233,14 @@ class backup_check {
       if (auto& m = machines[random_.below(machines.size())]; is_open_ && m.runs() && random_.one_in(order_one_in)) place_order(m);
       while (cluster_.take_step(random_, commit_one_in)) {}
       cluster_.run_briefly();
-      for (auto& m : machines) {
-        if (!m.is_up()) continue;
-        auto& backup = *backups_.at(m.index);
-        if (!backup.scheduler) start_backup(m, backup);
-        compare_commits(m, backup);
-      }
+      backup_.follow(cluster_);
+      for (auto& m : machines)
+        if (m.is_up()) compare_commits(m);
       for (auto& c : customers_)
         if (!c.ordered_ms && c.order->answer && c.order->answer->status == 201) {
           c.ordered_ms = clock_ms();
           ++out_.orders;
         }
-      read_health();
     }
   }
   void await(const std::string& what, const std::function<bool()>& is_there) {
@@ -304,32 +248,18 @@ class backup_check {
       if (--left == 0) throw std::runtime_error("a minute has passed without " + what + ". " + cluster_.why_not_converged() + errors());
   }
   std::string errors() {
-    std::string all;
-    for (auto& m : cluster_.machines())
-      if (m.is_up())
-        all +=
-            " " + m.name + ": " + backups_.at(m.index)->scheduler->errors().commits + backups_.at(m.index)->scheduler->errors().maintenance;
+    auto all = backup_.errors(cluster_);
     for (auto& m : cluster_.machines())
       if (m.is_up()) all += " " + m.name + ": " + m.member->facade().cluster_status().at("problems").dump();
     return all;
   }
 
-  // As an operator reads it: the highest age that a node reports, while each shard has a leader.
-  void read_health() {
-    std::int64_t age_ms = 0;
+  void compare_commits(const machine& m) {
     for (shard_id shard = 0; shard < shards_; ++shard) {
-      const auto* const leader = cluster_.leader(shard);
-      const auto age = leader == nullptr ? std::nullopt : backups_.at(leader->index)->scheduler->age_ms();
-      if (!age) return;
-      age_ms = std::max(age_ms, *age);
-    }
-    reported_ms_ = std::max(reported_ms_, clock_ms() - age_ms);
-  }
-
-  void compare_commits(const machine& m, node_backup& backup) {
-    for (shard_id shard = 0; shard < shards_; ++shard) {
-      auto& index = backup.compared[shard] = std::max(backup.compared[shard], backup.commits[shard]->held().start);
-      for (const auto& commit : backup.commits[shard]->after(index, 1U << 30U).value_or(storage::commit_buffer::write_sets())) {
+      auto& commits = backup_.commits_of(m, shard);
+      auto& index = compared_[m.index][shard];
+      index = std::max(index, commits.held().start);
+      for (const auto& commit : commits.after(index, 1U << 30U).value_or(storage::commit_buffer::write_sets())) {
         const auto digest = storage::checksum(*commit, 0);
         const auto first = digests_.try_emplace({shard, ++index}, digest).first->second;
         out_.found.expect(first == digest, m.name, " has another commit ", index, " in shard ", shard);
@@ -385,9 +315,9 @@ class backup_check {
     for (std::size_t number = 0; number < customers_.size(); ++number) {
       const auto& c = customers_[number];
       const bool is_there = orders.find(phone_of(number)) != std::string::npos;
-      if (c.ordered_ms && *c.ordered_ms < reported_ms_ && !c.may_be_erased)
+      if (c.ordered_ms && *c.ordered_ms < backup_.restorable_until_ms() && !c.may_be_erased)
         out_.found.expect(is_there, "the order of customer ", number, " is not restored");
-      if (!c.erased_ms || *c.erased_ms >= reported_ms_) continue;
+      if (!c.erased_ms || *c.erased_ms >= backup_.restorable_until_ms()) continue;
       ++erased;
       out_.found.expect(!is_there || unfinished > 0, "customer ", number, " was erased, and is restored");
     }
@@ -401,11 +331,16 @@ class backup_check {
   bucket bucket_;
   store_fault fault_ = store_fault::none;
   bool is_open_ = true;
-  std::int64_t skipped_ms_ = 0, reported_ms_ = 0;
+  std::int64_t skipped_ms_ = 0;
   std::deque<customer> customers_;
   std::map<std::pair<shard_id, std::uint64_t>, std::uint64_t> digests_;
-  std::map<std::size_t, std::unique_ptr<node_backup>> backups_;  // by machine, of its last process
-  simulated_cluster cluster_;                                    // last: its tasks use the above
+  std::map<std::size_t, std::vector<std::uint64_t>> compared_;  // by machine and shard: a log index
+  cluster_backup backup_{{[this](process& life) {
+                            return std::make_unique<faulty_bucket>(bucket_, fault_, life.random(),
+                                                                   std::bind_front(sleep_in, std::ref(life)));
+                          },
+                          std::bind_front(&backup_check::clock_ms, this), backup_clock_speed}};
+  simulated_cluster cluster_;  // last: its tasks use the above
 };
 
 }  // namespace

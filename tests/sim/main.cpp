@@ -12,6 +12,7 @@
 #include "tests/sim/cafe/workload.hpp"
 #include "tests/sim/campaign.hpp"
 #include "tests/sim/liveness.hpp"
+#include "tests/sim/recovery.hpp"
 #include "tests/sim/shards.hpp"
 
 namespace {
@@ -35,6 +36,7 @@ Examples:
   crema-sim --microservices --nodes 3             each microservice on nodes of its own: random faults, then each is killed in turn
   crema-sim --liveness --seeds 84 --verbose       what still works while nodes are down, deaf, slow or cut off
   crema-sim --backup --seeds 50                   restores of a continuous backup, after maintenance and with a store that fails
+  crema-sim --recovery --seeds 50 --verbose       the bank loses disks under load, and is recovered or restored
   crema-sim --payments                            orders that are paid at providers that lie; also with --nodes and --shards
   crema-sim --system hotel --replay 17            one seed, with the faults that it draws, twice
   crema-sim --system hotel --replay 17 --faults crash@300:1,kill-entity@512:7
@@ -135,6 +137,26 @@ std::optional<std::uint64_t> run_backup_campaign(const campaign& c, std::ostream
   return std::nullopt;
 }
 
+std::optional<std::uint64_t> run_recovery_campaign(const campaign& c, std::ostream& out) {
+  const stretch time(c);
+  std::uint64_t seed = c.first, transfers = 0, losses = 0, items = 0;
+  for (; time.has(seed); ++seed) {
+    auto r = run_recovery(seed);
+    if (seed % c.twice_one_in == 0) r.found.expect(run_recovery(seed).hash == r.hash, "a second run of this seed ends differently");
+    transfers += r.transfers;
+    losses += r.losses;
+    items += r.open_items;
+    if (c.verbose || !r.found.none()) out << "seed " << seed << ": " << r.story << std::flush;
+    if (r.found.none()) continue;
+    for (const auto& text : r.found.all()) out << "  FAULT: " << text << '\n';
+    out << "again:  crema-sim --recovery --replay " << seed << std::endl;
+    return seed;
+  }
+  out << seed - c.first << " runs, " << transfers << " transfers, " << losses << " losses, " << items << " open items: all is well ("
+      << std::fixed << std::setprecision(1) << time.seconds() << " s)\n";
+  return std::nullopt;
+}
+
 void check_combination(const campaign& c, const std::string& canary_name, bool is_system_of_shards) {
   if (!canary_name.empty() && shards_canaries.contains(canary_name) != is_system_of_shards)
     throw std::invalid_argument("--canary " + canary_name +
@@ -161,7 +183,7 @@ int main(int argc, char** argv) {
   campaign c;
   std::string seeds, faults, broken;
   std::uint64_t replay = 0;
-  bool log = false, payments = false, liveness = false, backup = false;
+  bool log = false, payments = false, liveness = false, backup = false, recovery = false;
   const auto paying = cafe::paying_workload();
   std::vector<std::string> systems{"cafe"};
   for (const auto& s : all_workloads()) systems.emplace_back(s.system);
@@ -188,6 +210,8 @@ int main(int argc, char** argv) {
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards");
   app.add_flag("--backup", backup, "Clusters with a continuous backup, which must restore what health has reported")
       ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards", "--liveness");
+  app.add_flag("--recovery", recovery, "The bank loses disks: after 'recover' or 'restore', each transfer must be whole, absent or fenced")
+      ->excludes("--system", "--faults", "--canary", "--on-files", "--nodes", "--payments", "--shards", "--liveness", "--backup");
   app.add_flag("--verbose", c.verbose, "A line for each run");
   app.add_flag("--journal", c.journal, "A line for each record of each run");
   app.add_flag("--log", log, "What the nodes log, too (standard error)");
@@ -212,6 +236,7 @@ int main(int argc, char** argv) {
     if (log) console.emplace();
     if (liveness) return run_liveness_campaign(c, std::cout) ? 1 : 0;
     if (backup) return run_backup_campaign(c, std::cout) ? 1 : 0;
+    if (recovery) return run_recovery_campaign(c, std::cout) ? 1 : 0;
     if (is_system_of_shards) return run_shards_campaign(c, broken, std::cout) ? 1 : 0;
     return run_campaign(c, std::cout) ? 1 : 0;
   } catch (const std::invalid_argument& e) {

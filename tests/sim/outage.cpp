@@ -14,7 +14,7 @@
 #include "testkit/sim/simulation.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
-#include "tests/sim/reverted_disk.hpp"
+#include "tests/sim/lost_disks.hpp"
 
 namespace crema::sim {
 
@@ -69,7 +69,8 @@ class outage_run {
         std::ranges::none_of(system_.microservices[victim], [&](auto c) { return system_.contexts[c].state != nullptr; });
     if (!is_emptied || !has_only_views) {
       await_refusal(victim, disks);
-      is_emptied ? disks.accept_total_loss() : disks.recover();
+      if (is_emptied) disks.erase();
+      operator_commands(*site_->cluster(), workload_.declare, random_).recover(disks);
     }
     site_->heal();
     come_to_rest("after the recovery", false);

@@ -1,0 +1,42 @@
+#include "app/commands/offline_environment.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+
+#include <memory>
+
+#include "actors/execution/clock.hpp"
+#include "app/backup/continuous_backup.hpp"
+#include "core/base/process/process.hpp"
+#include "storage/kv/directory/durable_file.hpp"
+
+namespace crema::commands {
+
+namespace {
+
+bool can_connect_to(const std::string& address) {
+  const auto colon = address.rfind(':');
+  auto host = address.substr(0, colon);
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  addrinfo wanted{}, *found = nullptr;
+  wanted.ai_socktype = SOCK_STREAM;
+  if (getaddrinfo(host.c_str(), address.substr(colon + 1).c_str(), &wanted, &found) != 0) return false;
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
+  for (const auto* at = found; at != nullptr; at = at->ai_next) {
+    const storage::file_descriptor link(socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, at->ai_protocol));
+    const timeval connect_limit{2, 0};
+    setsockopt(link.get(), SOL_SOCKET, SO_SNDTIMEO, &connect_limit, sizeof connect_limit);
+    if (connect(link.get(), at->ai_addr, at->ai_addrlen) == 0) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+const offline_environment& real_environment() {
+  static const offline_environment real{[] { return actors::system_clock().wall(); }, process::random_number, can_connect_to,
+                                        process::available_cores(), offsite::parallel_requests};
+  return real;
+}
+
+}  // namespace crema::commands
