@@ -115,6 +115,10 @@ class recovery_plan {
     open_backup();
     if (!read_layout()) return plan_without_data();
     for (const auto shard : wanted_shards()) choose_source(shard);
+    for (const auto shard : cut_between_transactions(chosen_, system_.catalog(), settings_.store))
+      std::cout << describe_shard(system_, {shard, count_}) << "\n  keeps only: " << describe_end(*chosen_[shard], shard)
+                << ". The backup of another shard lacks a step of its next transaction\n";
+    report_erasures();
     if (options_.earlier_history && !undoes_recovery_)
       throw config::config_error(
           "--earlier-history: neither the directory nor the backup has events that an earlier recovery has given up");
@@ -368,7 +372,6 @@ class recovery_plan {
                   : is_later     ? ", whose history is the later one"
                                  : "")
               << "\n  loses: " << (best->loss.empty() ? "whatever was acknowledged after that, if anything" : best->loss) << '\n';
-    report_erasures(shard, *best, stored);
     for (const auto* const other : {&own, stored})
       if (other != nullptr && other->data && other->is_same_shard(*best))
         std::ranges::copy(other->lineage(), std::back_inserter(best->replaces));
@@ -403,7 +406,7 @@ class recovery_plan {
     return goes_back ? *earlier : latest;
   }
 
-  void report_erasures(shard_id shard, const shard_source& source, const shard_source* stored) const {
+  void report_erasures() {
     storage::erasures_by_id known;
     const auto add_list = [&](const fs::path& directory) {
       std::ifstream in(directory / storage::erasure_list_file_name);
@@ -411,14 +414,19 @@ class recovery_plan {
     };
     for (const auto& [number, own] : own_)
       if (!own.directory.empty()) add_list(own.directory);
-    if (stored != nullptr) {
-      add_list(stored->directory);
-      add_list(settings_.backup.url);
+    for (const auto& [shard, source] : chosen_)
+      if (backup_) add_list(backup_->of(shard).directory);
+    if (backup_) add_list(settings_.backup.url);
+    std::set<std::string> lost;
+    for (const auto& [shard, source] : chosen_) {
+      if (source == nullptr) continue;
+      const auto has = storage::read_erasures(*source->data->read());
+      for (const auto& [id, erasure] : known)
+        if (const auto found = has.find(id); found == has.end() || found->second.shards.at(shard).phase < storage::erasure_phase::purging)
+          lost.insert(id);
     }
-    const auto has = storage::read_erasures(*source.data->read());
-    for (const auto& [id, erasure] : known)
-      if (const auto found = has.find(id); found == has.end() || found->second.shards.at(shard).phase < storage::erasure_phase::purging)
-        std::cout << "  loses: the erasure " << id << " of " << to_iso_text(erasure.requested_at) << "; request it again\n";
+    for (const auto& id : lost)
+      std::cout << "The erasure " << id << " of " << to_iso_text(known.at(id).requested_at) << " is lost; request it again.\n";
   }
 
   // By node name. If the members have changed since the data file was written, each node that may have a replica counts.
@@ -506,6 +514,7 @@ class recovery_plan {
     {
       const auto state = storage::open_state_store(to, settings_.store);
       storage::accept_copy(*state, to);
+      if (!source.held_back.empty()) storage::apply_commits(*state, source.held_back);
       const auto tx = state->write();
       storage::add_ancestors(*tx, source.replaces);
       storage::begin_recovery(*tx, env_.random(), now);

@@ -7,6 +7,7 @@
 #include "cluster/host/members/membership.hpp"
 #include "cluster/replica.hpp"
 #include "core/encoding/json.hpp"
+#include "recovery/restore/restore_cut.hpp"
 #include "recovery/tables/history.hpp"
 #include "recovery/tables/lineage.hpp"
 #include "storage/backup/download.hpp"
@@ -29,6 +30,35 @@ std::unique_ptr<storage::store> open_state_to_read(const std::filesystem::path& 
 
 std::uint64_t term_of_state(const storage::store& state) {
   return cluster::read_replica_row(*state.read()).value_or(cluster::replica_row{}).term;
+}
+
+void open_download(shard_source& stored, const storage::node_store_options& options) {
+  stored.data.reset();  // LMDB allows a process one handle for a file
+  auto state = open_state_to_read(stored.directory, options);
+  const auto place = storage::read_state_position(*state->read()).value();
+  stored.first_held_back = storage::next_sequence(*state->read());
+  stored.index = place.index;
+  std::vector<storage::log_entry> behind;
+  behind.reserve(stored.held_back.size());
+  for (const auto& commit : stored.held_back) behind.push_back({.index = ++stored.index, .payload = commit});
+  stored.data = storage::make_store_to_read(std::move(state), place, behind, storage::log_options_of(options));
+  stored.term = term_of_state(*stored.data);
+}
+
+// `ends`: by shard, the first sequence that is not kept. A record has a higher sequence than those on which it depends.
+std::optional<std::uint64_t> first_incomplete_step(const storage::snapshot& data, shard_id own, const std::map<shard_id, std::uint64_t>& ends,
+                                                   const type_catalog& types) {
+  const auto is_lost = [&](const storage::record_ref& r) { return r.shard != own && ends.contains(r.shard) && r.sequence >= ends.at(r.shard); };
+  const auto common = std::ranges::min_element(ends, {}, [](const auto& end) { return end.second; })->second;
+  std::optional<std::uint64_t> found;
+  storage::journal_follower(types, common).scan(data, [&](const storage::raw_record& raw) {
+    if (raw.sequence >= ends.at(own)) return false;
+    const auto r = storage::decode_body(raw.sequence, raw.partition, raw.body, types);
+    const auto loss = r.intent ? std::nullopt : storage::find_loss(r, is_lost);
+    if (loss && loss->part >= storage::lost_part::step) found = r.sequence;
+    return !found;
+  });
+  return found;
 }
 
 shard_source unusable_source(const std::filesystem::path& shard, const std::string& damage) {
@@ -109,6 +139,32 @@ shard_source read_own_shard(const std::filesystem::path& shard, const storage::n
   return unusable_source(shard, e.what());
 }
 
+std::set<shard_id> cut_between_transactions(const std::map<shard_id, shard_source*>& sources, const type_catalog& types,
+                                            const storage::node_store_options& options) {
+  std::map<shard_id, std::uint64_t> ends;
+  for (const auto& [shard, source] : sources)
+    if (source != nullptr) ends[shard] = storage::next_sequence(*source->data->read());
+  std::map<shard_id, std::size_t> kept;  // of the commits that are held back
+  for (bool has_shortened = true; std::exchange(has_shortened, false);)
+    for (auto& [shard, end] : ends) {
+      const auto& source = *sources.at(shard);
+      const auto step = first_incomplete_step(*source.data->read(), shard, ends, types);
+      if (!step) continue;
+      if (*step < source.first_held_back) return {};
+      end = source.first_held_back;
+      for (kept[shard] = 0; storage::last_sequence_in(source.held_back.at(kept[shard])) < *step; ++kept[shard])
+        end = std::max(end, storage::last_sequence_in(source.held_back[kept[shard]]) + 1);
+      has_shortened = true;
+    }
+  std::set<shard_id> shortened;
+  for (const auto& [shard, count] : kept) {
+    sources.at(shard)->held_back.resize(count);
+    open_download(*sources.at(shard), options);
+    shortened.insert(shard);
+  }
+  return shortened;
+}
+
 backup_shards::backup_shards(const offsite::backup_settings& from, storage::node_store_options options, std::filesystem::path work,
                              const offline_environment& env)
     : env_(env),
@@ -130,13 +186,17 @@ shard_source& backup_shards::download(const storage::stored_history& from, shard
   if (const auto known = downloaded_.find(key); known != downloaded_.end()) return known->second;
   const auto folder = work_ / ("download-" + std::to_string(downloaded_.size())), to = folder / storage::name_of_shard(shard);
   std::filesystem::remove_all(folder);
-  const auto download = storage::download_backup(
-      objects_, from, folder,
-      {options_, {}, work_ / "objects", {storage::progress_to_stderr, env_.cores}, env_.parallel_requests, shard});
-  auto& stored =
-      downloaded_[key] = {to, open_state_to_read(to, options_), {}, "the changes after " + to_iso_text(download.until()) + ", if any"};
-  stored.term = term_of_state(*stored.data);
-  stored.index = storage::read_state_position(*stored.data->read()).value().index;
+  auto download = storage::download_backup(objects_, from, folder,
+                                           {.store = options_,
+                                            .cache = work_ / "objects",
+                                            .job = {storage::progress_to_stderr, env_.cores},
+                                            .parallel_requests = env_.parallel_requests,
+                                            .only_shard = shard,
+                                            .held_back = storage::restore_cut::omitted_max});
+  auto& stored = downloaded_[key] = {.directory = to,
+                                     .loss = "the changes after " + to_iso_text(download.until()) + ", if any",
+                                     .held_back = std::move(download.held_back)};
+  open_download(stored, options_);
   return stored;
 }
 

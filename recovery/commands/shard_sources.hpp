@@ -2,9 +2,11 @@
 #pragma once
 
 #include <filesystem>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,9 @@ struct shard_source {
   bool has_older_members = false;             ///< its log changes the members that its data file names
   std::uint64_t term = 0, index = 0;          ///< of its last commit; only a replica has a term
   std::vector<std::uint64_t> replaces = {};   ///< once it is chosen: the histories of the other sources
+  std::vector<std::string> held_back = {};    ///< of a backup: its last commits, which `data` has and its data file lacks
+  /// The journal sequence with which those begin.
+  std::uint64_t first_held_back = std::numeric_limits<std::uint64_t>::max();
 
   bool is_used() const noexcept { return data || !damage.empty(); }
   /// The histories from which it descends, and then its own.
@@ -43,6 +48,11 @@ bool has_peers(const storage::snapshot& shard);
 
 /// The data file in `shard` with the intact part of its log. Checks every page and value. Throws storage_error: locked, io.
 shard_source read_own_shard(const std::filesystem::path& shard, const storage::node_store_options& options);
+
+/// Each shard is backed up by itself, so one may have its step of a transaction of which another has nothing. Leaves out the commits from
+/// such a step on, and returns the shards that it has shortened. Leaves out nothing if that would take more than their `held_back`.
+std::set<shard_id> cut_between_transactions(const std::map<shard_id, shard_source*>& sources, const type_catalog& types,
+                                            const storage::node_store_options& options);
 
 /// Downloads a shard when it is first asked for, and no other. Throws std::runtime_error.
 class backup_shards {

@@ -88,12 +88,12 @@ class shard_download {
   }
 
   /// Returns how many shards its data say there are.
-  std::size_t write(const std::filesystem::path& to, const std::function<void()>& on_object) const {
+  std::size_t write(const std::filesystem::path& to, std::vector<std::string>& held_back, const std::function<void()>& on_object) const {
     make_private_directories(to);
     write_base(to / data_file_name, on_object);
     const auto copy = log_options_of(options_.store).open_copy(to);
     accept_copy(*copy, to);
-    apply(*copy, on_object);
+    apply(*copy, held_back, on_object);
     std::string erasures;
     for (const auto& [digest, key] : catalog_.erasure_lists()) erasures += get(key);
     replace_file(to / erasure_list_file_name, erasures);
@@ -121,7 +121,7 @@ class shard_download {
     }
   }
 
-  void apply(store& copy, const std::function<void()>& on_object) const {
+  void apply(store& copy, std::vector<std::string>& held_back, const std::function<void()>& on_object) const {
     std::vector<std::string> commits;
     std::uint64_t bytes = 0, last = chain_.base.index;
     for (const auto& batch : chain_.batches) {
@@ -129,9 +129,11 @@ class shard_download {
       if (batch.start > last)
         throw storage_error(storage_errc::corrupt, "the object " + folder_ + batch.key() + " does not continue its parent");
       const auto content = get(batch.key());
+      const bool is_late = options_.held_back.count() > 0 && until().ms - time_of_batch(batch).ms < options_.held_back.count();
+      auto& to = is_late || !held_back.empty() ? held_back : commits;
       wire::reader in(content);
       for (auto index = batch.start + 1; index <= batch.end; ++index)
-        if (const auto changes = in.bytes(); index > last) bytes += commits.emplace_back(changes).size();
+        if (const auto changes = in.bytes(); index > last) bytes += to.emplace_back(changes).size();
       last = std::max(last, batch.end);
       on_object();
       if (bytes < options_.store.log.flush_bytes) continue;
@@ -139,7 +141,7 @@ class shard_download {
       bytes = 0;
     }
     apply_commits(copy, commits);
-    if (read_state_position(*copy.read()).value().index != last)
+    if (read_state_position(*copy.read()).value().index + held_back.size() != last)
       throw storage_error(storage_errc::corrupt, "the base backup in " + folder_ + " is not of the log index that its name says");
   }
 
@@ -191,7 +193,7 @@ downloaded_backup download_backup(object_store& from, const stored_history& hist
   progress_meter progress(options.job, "applying the commits", keys.size());
   downloaded_backup result;
   for (std::size_t s = options.only_shard.value_or(0), objects = 0; const auto& shard : shards) {
-    if (shard.write(to / name_of_shard(s++), [&] { progress.reach(objects++); }) > shards.size() && !options.only_shard)
+    if (shard.write(to / name_of_shard(s++), result.held_back, [&] { progress.reach(objects++); }) > shards.size() && !options.only_shard)
       throw_format_error("the backup is not complete: " + name_of_shard(shards.size()) +
                          " is missing; copy all of it again, or use another");
     result.is_single = result.is_single || shard.is_single();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 
 #include <crema/time.hpp>
@@ -20,12 +21,15 @@ struct download_options {
   job_options job = [](const std::string&, std::uint64_t) {};
   std::size_t parallel_requests = 1;
   std::optional<std::size_t> only_shard = {};  ///< its data file is written directly into the target
+  /// The commits of so much time at the end are returned instead of written. Only with `only_shard`.
+  std::chrono::milliseconds held_back{0};
 };
 
 struct downloaded_backup {
   std::vector<timestamp> until_by_shard;  ///< it has all commits up to this time
   bool has_later_commits = false;         ///< after a gap or a conflict, or without a base backup
   bool is_single = false;                 ///< `crema backup` has written it
+  std::vector<std::string> held_back;     ///< the commits that follow the data file
 
   timestamp until() const { return std::ranges::min(until_by_shard); }
 };

@@ -11,15 +11,6 @@ namespace crema::storage {
 
 namespace {
 
-std::uint64_t last_sequence_in(const log_entry& e) {
-  std::uint64_t next = 1;
-  if (e.kind == entry_kind::changes)
-    visit_changes(e.payload, [&](const change& c) {
-      if (c.where == table::meta && c.key == next_sequence_key() && c.value) next = tail_number(*c.value);
-    });
-  return next - 1;
-}
-
 bool may_be_log(const std::filesystem::path& directory, std::uint64_t id) try {
   return id_of_log(directory) == id;
 } catch (const storage_error& e) {
@@ -49,7 +40,7 @@ class stream_remains {
         continue;
       }
       ++log.entries_lost;
-      log.last_lost = std::max(log.last_lost, last_sequence_in(r.entry.view()));
+      if (r.entry.head.kind == entry_kind::changes) log.last_lost = std::max(log.last_lost, last_sequence_in(r.entry.payload));
     }
   }
 
@@ -63,6 +54,14 @@ class stream_remains {
 };
 
 }  // namespace
+
+std::uint64_t last_sequence_in(std::string_view commit) {
+  std::uint64_t next = 1;
+  visit_changes(commit, [&](const change& c) {
+    if (c.where == table::meta && c.key == next_sequence_key() && c.value) next = tail_number(*c.value);
+  });
+  return next - 1;
+}
 
 intact_log read_intact_log(const state_position& place, const std::filesystem::path& data) {
   intact_log log;

@@ -19,6 +19,9 @@ struct intact_log {
   std::uint64_t last_lost = 0;       ///< the last journal sequence in those; 0: they have no record
 };
 
+/// The last journal sequence that a commit (write_set.hpp) takes; 0: it has no record. Throws decode_error.
+std::uint64_t last_sequence_in(std::string_view commit);
+
 /// `place`: that of the data file in the directory `data`. The log may be private or shared. Damage costs nothing if it is in an entry that
 /// the data file has, or in that of another shard. Throws storage_error (io).
 intact_log read_intact_log(const state_position& place, const std::filesystem::path& data);

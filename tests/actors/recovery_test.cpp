@@ -39,6 +39,7 @@ struct split_cafeteria : testing::stepped_shards {
   std::uint64_t place() {
     const auto placed = send_order();
     wait(1s);
+    INFO((placed->answer && placed->answer->refused ? placed->answer->refused->detail : ""));
     REQUIRE(placed->ok());
     return placed->answer->resource.id;
   }
@@ -176,13 +177,14 @@ TEST_CASE("recovery: given a parent's shard that has lost records, then the numb
   auto& members = c.shard_of("member");
   c.wait(1s);
   members.ask("member", {}, club::join{"Ann", 1});
+  members.ask("member", {}, club::join{"Bob", 1});
   const auto earlier = image_of(members);
   const auto lost = members.ask("member", 1, club::check_in{}).children.at(0);
   c.wait(1s);
   put_back(members, earlier);
   recover(members);
   c.wait(3s);
-  CHECK(members.ask("member", 1, club::check_in{}).children.at(0).id > lost.id);
+  CHECK(members.ask("member", 2, club::check_in{}).children.at(0).id > lost.id);  // Ann is fenced
 }
 
 TEST_CASE("recovery: given lost orders, then their numbers are not used again, and their payments are open items") {

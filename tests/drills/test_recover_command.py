@@ -36,7 +36,7 @@ def test_an_erasure_that_the_backup_lacks_is_reported_and_deletes_the_former_fil
     run("forget", "phoneNumber=01055555555", "--url", node.base, check=True)
     node.stop()
     (node.data / "shard-0" / "data.mdb").write_bytes(b"")
-    assert "loses: the erasure" in recover(node, "--from", tmp_path / "backup").stdout
+    assert "is lost; request it again" in recover(node, "--from", tmp_path / "backup").stdout
     assert (node.start().data / "shard-0" / "replaced").exists()
     run("forget", "phoneNumber=01055555555", "--url", node.base, check=True)
     assert not (node.data / "shard-0" / "replaced").exists()

@@ -143,6 +143,14 @@ void bank_audit::check(const bank_data& data, const std::map<std::size_t, key_ou
   check_balances(data, ledger, found);
 }
 
+void bank_audit::check_total(const bank_data& data, violations& found) const {
+  for (const auto& [number, t] : bank_ledger(data).transfers) {
+    std::int64_t sum = 0;
+    for (const auto& [owner, amount] : t.posted) sum += amount;
+    found.expect(sum == 0 || settled_.contains(name_of_transfer(number)), name_of_transfer(number), " has changed the total by ", sum);
+  }
+}
+
 void bank_audit::write_off(const bank_data& data) {
   for (const auto& item : data.open_items) settled_.insert(item.at("id").get<std::string>());
   for (const auto& [number, t] : bank_ledger(data).transfers)

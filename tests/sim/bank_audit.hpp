@@ -43,6 +43,8 @@ inline std::int64_t amount_of_key(std::size_t key) { return 2 * static_cast<std:
 class bank_audit {
  public:
   void check(const bank_data& data, const std::map<std::size_t, key_outcome>& keys, violations& found) const;
+  /// For losses after which `account` has no half transfer at all, not even a fenced one.
+  void check_total(const bank_data& data, violations& found) const;
   /// The operator writes off all open items of `data`. Later checks accept its differences.
   void write_off(const bank_data& data);
 

@@ -46,8 +46,10 @@ class recovery_check {
       come_to_rest();
       open_accounts();
       if (has_backup_) await("a complete backup", [&, since_ms = now_ms()] { return backup_.restorable_until_ms() > since_ms; });
+      keeps_total_ = true;
       lose_disks();
       if (!has_restored_ && random_.one_in(3)) {
+        keeps_total_ = false;  // the backup may begin in the middle of a transfer
         await_replicas();
         lose_disks();
       }
@@ -200,6 +202,7 @@ class recovery_check {
 
     const bool reverts = has_backup_ ? random_.one_in(3) : !random_.one_in(4);
     const auto kept_until_ms = std::max(backup_.restorable_until_ms(), reverts ? snapshot_has_until_ms : 0);
+    if (reverts && disks.name() == "account") keeps_total_ = false;  // a directory is not cut
     tell(disks.name() + (reverts ? " is reverted" : " is erased"));
     switch_off(disks.machines());
     reverts ? disks.revert() : disks.erase();
@@ -364,6 +367,7 @@ class recovery_check {
     out_.transfers =
         static_cast<std::uint64_t>(std::ranges::count(data.events, "Transferred", [](const json& e) { return e.at("eventType"); }));
     audit_.check(data, keys_, out_.found);
+    if (keeps_total_) audit_.check_total(data, out_.found);
     if (out_.found.none()) try_accounts(data);
     return data;
   }
@@ -410,6 +414,7 @@ class recovery_check {
   std::uint64_t epoch_ = 0;  // changes whenever `transfer` may lose what it has acknowledged
   std::int64_t rested_at_ms_ = 0;
   bool has_lost_accounts_ = false, has_restored_ = false;  // by the last loss
+  bool keeps_total_ = true;                                // despite the losses of this round
 
   const tests::temporary_directory bucket_{testing::scratch_root()};  // no fault of the cluster's disk reaches it
   cluster_backup backup_{{[this](process&) { return std::make_unique<storage::directory_store>(bucket_.path, 0); },

@@ -7,6 +7,7 @@
 //
 // Invariants, once the faults end:
 // - The cluster serves again, and its data pass bank_audit.hpp.
+// - A recovery from the backup leaves the total of the accounts unchanged, also if they are in several shards.
 // - An account rejects a transfer as `fenced` if and only if an open item names it.
 // - After a write-off, no item is open and the books balance.
 // - All replicas of a shard have the same data.
