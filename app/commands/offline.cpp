@@ -401,8 +401,8 @@ int restore_directory(const system_catalog& systems, const cli::restore_options&
   const auto report = [&] {
     if (!options.replay && !upto.sequence && then == before) try {
         if (!is_safe_to_copy) throw storage::needs_replay("a data file is damaged, or was not closed");
-        return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system,
-                                        run.env.random(), run.job, restored_at, origin);
+        return storage::restore_by_copy(source, all.directories(), targets, to_restore(options.settings, then), system, run.env.random(),
+                                        run.job, restored_at, origin);
       } catch (const storage::needs_replay& why) { std::cerr << "The journal is replayed, because " << why.what() << ".\n"; }
     if (options.dry_run) return storage::plan_restore(source, system, upto, run.job, then);
     for (const auto& shard : targets) to.push_back(storage::open_node_store(shard, to_replay(options.settings, then)));

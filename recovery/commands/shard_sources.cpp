@@ -46,9 +46,11 @@ void open_download(shard_source& stored, const storage::node_store_options& opti
 }
 
 // `ends`: by shard, the first sequence that is not kept. A record has a higher sequence than those on which it depends.
-std::optional<std::uint64_t> first_incomplete_step(const storage::snapshot& data, shard_id own, const std::map<shard_id, std::uint64_t>& ends,
-                                                   const type_catalog& types) {
-  const auto is_lost = [&](const storage::record_ref& r) { return r.shard != own && ends.contains(r.shard) && r.sequence >= ends.at(r.shard); };
+std::optional<std::uint64_t> first_incomplete_step(const storage::snapshot& data, shard_id own,
+                                                   const std::map<shard_id, std::uint64_t>& ends, const type_catalog& types) {
+  const auto is_lost = [&](const storage::record_ref& r) {
+    return r.shard != own && ends.contains(r.shard) && r.sequence >= ends.at(r.shard);
+  };
   const auto common = std::ranges::min_element(ends, {}, [](const auto& end) { return end.second; })->second;
   std::optional<std::uint64_t> found;
   storage::journal_follower(types, common).scan(data, [&](const storage::raw_record& raw) {

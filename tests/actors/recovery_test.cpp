@@ -34,7 +34,7 @@ struct split_cafeteria : testing::stepped_shards {
   }
 
   auto send_order(std::int64_t amount = 10) {
-    return shard_of("order").send("order", {}, cafeteria::place_order{"01012345679", "coffee", 1, amount});
+    return shard_of("order").send("order", {}, cafeteria::place_order{phone, "coffee", 1, amount});
   }
   std::uint64_t place() {
     const auto placed = send_order();
@@ -53,6 +53,8 @@ struct split_cafeteria : testing::stepped_shards {
       ids.insert(item.at("id").get<std::string>());
     return ids;
   }
+
+  std::string phone = "01012345679";
 };
 
 }  // namespace
@@ -128,6 +130,7 @@ TEST_CASE("recovery: given a restore, when one shard starts empty, then it stops
   recover(orders);
   c.wait(2s);
   CHECK(storage::read_origin(*orders.disk()->read()) == storage::read_origin(*c[0].disk()->read()));
+  c.phone = "01099999999";  // the first customer's sale is fenced
   CHECK(c.place() > last);
 }
 
@@ -152,6 +155,7 @@ TEST_CASE("recovery: given data of another history, then only their shard stops,
 
   put_back(c[shard], own);
   c[shard].start();
+  c.wait(2s);
   c.place();
   CHECK(c.count("payment") == 3);
   CHECK(c.failed_shards() == 0);
@@ -208,6 +212,7 @@ TEST_CASE("recovery: given lost orders, then their numbers are not used again, a
 
   c.intercepts = nullptr;
   c.wait(2s);
+  c.phone = "01099999999";  // the first customer's sale is fenced
   CHECK(c.place() > last);
   CHECK(c.count("order") == 2);
   CHECK(c.count("payment") == 4);
