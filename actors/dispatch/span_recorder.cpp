@@ -40,15 +40,17 @@ void span_recorder::keep(const ended_span& ended, std::int64_t took_us) {
   traces_.record(std::move(s), ended.marked);
 }
 
-// The ids are derived from the timer, so one that fires again after a lost commit continues the same trace.
+// The trace id depends neither on the time nor on a random span id. So a timer that fires again after a lost commit continues the same
+// trace, and so does one that a lost step sets again. A recovery recognizes a repeated message by that trace.
 trace_context span_recorder::begin_trace(const storage::stored_message& timer) {
-  auto seed = std::bit_cast<std::uint64_t>(timer.trace.span_id);
-  for (const auto part : {static_cast<std::uint64_t>(timer.due_ms), std::uint64_t{timer.ref.id.index}})
+  auto seed = storage::checksum(command_name(timer.payload), storage::checksum(timer.timer_name, 0));
+  for (const auto part : {std::uint64_t{to_number(system_.contexts[timer.to.context].id)}, timer.to.id, std::uint64_t{timer.ref.id.index}})
     seed = random_source(seed).next() ^ part;
   random_source ids(storage::checksum(storage::as_bytes(timer.trace.trace_id), seed));
+  random_source span_ids(ids.next() ^ std::bit_cast<std::uint64_t>(timer.trace.span_id) ^ static_cast<std::uint64_t>(timer.due_ms));
   trace_context next;
   next.trace_id = std::bit_cast<decltype(next.trace_id)>(std::array{ids.next(), ids.next()});
-  next.span_id = new_span_id(ids);
+  next.span_id = new_span_id(span_ids);
   next.sampled = timer.trace.sampled;
   record({.kind = "timer",
           .what = command_name(timer.payload),

@@ -72,7 +72,8 @@ open_item_guard::ruling open_item_guard::find_ruling(const delivery& d, std::uin
   return {};
 }
 
-// A step that runs again may see another time, and a timer begins another trace. So either the content or the trace proves a repetition.
+// A step that runs again may see another time, and a client that repeats its request may begin another trace. So either the content or the
+// trace proves a repetition.
 bool open_item_guard::append_without_repeats(std::span<append_request* const> steps, named_timers& journal) {
   const lock_guard lock(mutex_);
   std::vector<entry_map::const_iterator> closed;

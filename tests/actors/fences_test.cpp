@@ -48,7 +48,11 @@ struct issued : event<"Issued", parties, amount> {};
 
 struct courier : state<"courier", amount> {};
 struct carry : command<"carry", parties, amount> {};
+struct deliver : command<"deliver", parties, amount> {};
 struct carried : event<"Carried", parties, amount, moment> {};
+struct postponed : event<"Postponed", amount> {};
+/// A timer delivers this amount.
+constexpr std::int64_t delayed_amount = 7;
 /// Its time differs if the courier's step runs again.
 struct receive : command<"receive", amount, moment> {};
 
@@ -61,7 +65,11 @@ result<outcome> decide(const transfer&, const make_transfer& c, const given& g) 
   return record_event<transferred>(c);
 }
 result<outcome> decide(const mandate&, const issue& c, const given&) { return record_event<issued>(c); }
-result<outcome> decide(const courier&, const carry& c, const given& g) { return record_event<carried>(c, moment{g.now.ms}); }
+result<outcome> decide(const courier&, const deliver& c, const given& g) { return record_event<carried>(c, moment{g.now.ms}); }
+result<outcome> decide(const courier& s, const carry& c, const given& g) {
+  if (c.amount == delayed_amount) return record_event<postponed>(c).then_after(200ms, compose<deliver>(c));
+  return decide(s, compose<deliver>(c), g);
+}
 
 system_declaration declare_bank() {
   system_builder s("fences");
@@ -71,7 +79,7 @@ system_declaration declare_bank() {
       .on_create<open_account>();
   s.context<transfer>("transfer", "transfer", "transfers").handles<make_transfer>().records<transferred>().asks<add>();
   s.context<mandate>("mandate", "mandate", "mandates").handles<issue>().records<issued>().on_create<issue>();
-  s.context<courier>("courier", "courier", "couriers").handles<carry>().records<carried>();
+  s.context<courier>("courier", "courier", "couriers").handles<carry, deliver>().records<carried, postponed>();
   s.whenever<issued>().when([](const issued& e) { return e.payee != 0; }).tell<make_transfer>();
   s.whenever<issued>().when([](const issued& e) { return e.payee == 0; }).tell<carry>();
   s.whenever<carried>().tell<receive>().at(&parties::payer);
@@ -263,15 +271,16 @@ TEST_CASE("fences: given a loss of more records than one piece has, then all of 
 
 TEST_CASE("fences: given a lost step whose message has arrived, when the step runs again, then it does not send the message again") {
   bank b(1);
+  const std::int64_t sum = GENERATE(as<std::int64_t>{}, 5, delayed_amount);
   const auto earlier = b.snapshot("courier");
-  b.order(b.ann, 0, 5);
-  REQUIRE(b.balance(b.ann) == 105);
+  b.order(b.ann, 0, sum);
+  REQUIRE(b.balance(b.ann) == 100 + sum);
   b.recover_from(earlier);
   CHECK(b.rows<courier>("courier").size() == 1);
-  CHECK(b.balance(b.ann) == 105);
+  CHECK(b.balance(b.ann) == 100 + sum);
   CHECK(b.items().empty());
-  b.order(b.ann, 0, 5);
-  CHECK(b.balance(b.ann) == 110);
+  b.order(b.ann, 0, sum);
+  CHECK(b.balance(b.ann) == 100 + 2 * sum);
 }
 
 TEST_CASE("fences: given a lost request whose message has arrived, then its sender is fenced, and the item shows the message") {
