@@ -1,5 +1,7 @@
-"""One microservice comes back from its continuous backup, against a restore of the whole system from the same backup."""
+"""One microservice comes back from its continuous backup, against a restore of the whole system from the same backup. With
+--before, also against another build."""
 
+import contextlib
 import pathlib
 import shutil
 import tempfile
@@ -15,9 +17,9 @@ ORDERS = 1_000_000
 LOST = "drink"  # it has an aggregate for each order, and no order waits for it
 
 
-def seconds_of(*command):
+def seconds_of(binary, *command):
     began = time.monotonic()
-    done = crema.run(*command, timeout=3600)
+    done = crema.run(*command, binary=binary, timeout=3600)
     if done.returncode != 0:
         raise MeasuredWrongly(f"{command[0]}: {done.stderr[-300:]}")
     return time.monotonic() - began
@@ -30,40 +32,59 @@ def await_backups(system):
         crema.await_backup(node)
 
 
+class BackedUpSystem:
+    """Microservices with all their orders, and a copy of their backup. LOST is not running. Each method returns its seconds."""
+
+    def __init__(self, bench, binary, cleanup):
+        self.binary = binary
+        self.work = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(dir=bench.directory))).resolve()
+        (live := self.work / "live").mkdir()
+        self.system = cleanup.enter_context(Microservices(self.work / "nodes", settings={**bench.settings, "backup.url": live}, binary=binary).start())
+        self.door, self.lost = self.system.gateway, self.system.nodes[LOST]
+        while (orders := crema.total(self.door, "orders")) < bench.scaled(ORDERS):
+            bench.progress(f"recover: {orders} orders")
+            run(self.door.port, "post", seed=orders, seconds=min(10, bench.seconds))
+        self.orders = orders
+        await_backups(self.system)
+        self.backup = shutil.copytree(live, self.work / "backup")  # a recovered node soon writes a base backup, which would shorten later rounds
+        self.lost.kill9()
+
+    def restore(self, *_round):
+        shutil.rmtree(self.work / "restored", ignore_errors=True)
+        return seconds_of(self.binary, "restore", self.backup, "--data", self.work / "restored", "--replay")
+
+    def recover(self, *_round):
+        shutil.rmtree(self.work / "recovered", ignore_errors=True)
+        return seconds_of(self.binary, "recover", "--from", self.backup, "--data", self.work / "recovered", "--shard", LOST, "--yes")
+
+    def start(self):
+        """Starts LOST on what recover() has made, and kills it again once it has caught up."""
+        crema.place(self.door)
+        began = time.monotonic()
+        shutil.rmtree(self.lost.data)
+        (self.work / "recovered").rename(self.lost.data)
+        self.lost.start()
+        crema.wait_until(lambda: self.door.get("/drinks?size=1").status_code == 200, "the recovered microservice", deadline_s=600)
+        seconds = time.monotonic() - began
+        await_backups(self.system)
+        self.lost.kill9()
+        return seconds
+
+    def recover_and_start(self, *_round):
+        return self.recover() + self.start()
+
+
 def measure(bench):
-    with tempfile.TemporaryDirectory(dir=bench.directory) as directory:
-        work = pathlib.Path(directory).resolve()
-        (live := work / "live").mkdir()
-        with Microservices(work / "nodes", settings={**bench.settings, "backup.url": live}).start() as system:
-            door, lost = system.gateway, system.nodes[LOST]
-            while (orders := crema.total(door, "orders")) < bench.scaled(ORDERS):
-                bench.progress(f"recover: {orders} orders")
-                run(door.port, "post", seed=orders, seconds=min(10, bench.seconds))
-            await_backups(system)
-            backup = shutil.copytree(live, work / "backup")  # a recovered node soon writes a base backup, which would shorten later rounds
-
-            def restore(_number, _seconds):
-                shutil.rmtree(work / "restored", ignore_errors=True)
-                return seconds_of("restore", backup, "--data", work / "restored", "--replay")
-
-            def recover(_number, _seconds):
-                shutil.rmtree(work / "recovered", ignore_errors=True)
-                return seconds_of("recover", "--from", backup, "--data", work / "recovered", "--shard", LOST, "--yes")
-
-            lost.kill9()
-            rounds = measure_in_turn(bench, "recover", restore, recover)
-            crema.place(door)
-            began = time.monotonic()
-            shutil.rmtree(lost.data)
-            (work / "recovered").rename(lost.data)
-            lost.start()
-            crema.wait_until(lambda: door.get("/drinks?size=1").status_code == 200, "the recovered microservice", deadline_s=600)
-            start_s = time.monotonic() - began
-            await_backups(system)
+    with contextlib.ExitStack() as cleanup:
+        *before, own = (BackedUpSystem(bench, binary, cleanup) for binary in bench.programs(crema.BINARY))
+        rounds = measure_in_turn(bench, "recover", own.restore, own.recover)
+        start_s = own.start()
+        compared = [measure_in_turn(bench, "recover, against before", then.recover_and_start, own.recover_and_start) for then in before]
     return RowResult("recover", [
         Metric("recover and start of one microservice / replaying restore of all", "", [(one + start_s) / whole for whole, one in rounds], at_most(0.5)),
+        *(Metric("recover and start of one microservice / before", "", [now / then for then, now in pairs], at_most(1.2)) for pairs in compared),
         Metric("recover of one microservice", "s", [one for _, one in rounds]),
         Metric("from its start until it serves", "s", [start_s]),
         Metric("replaying restore of all", "s", [whole for whole, _ in rounds]),
-        Metric("orders", "", [orders]),
+        Metric("orders", "", [own.orders]),
     ])
