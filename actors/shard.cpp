@@ -651,10 +651,11 @@ void shard::take_settlement_step(const json& step, settlement_handler done) {
   const auto& name = step.at("step");
   const storage::loss_settlement settlement{step.value("writesOff", false), given_.time->wall(), step.value("by", ""),
                                             step.value("reason", "")};
+  const bool may_repeat = step.value("mayRepeat", false);
   queries_.query([&](const storage::snapshot& now) {
-    if (name == "find") answer = open_items_report(system(), now, step.at("id").get<std::string>());
+    if (name == "find") answer = open_items_report(system(), now, step.at("id").get<std::string>(), may_repeat);
     for (const auto& id : step.value("ids", std::vector<std::string>()))
-      std::ranges::move(storage::close_open_item(now, id, settlement), std::back_inserter(closed));
+      std::ranges::move(storage::close_open_item(now, id, settlement, may_repeat), std::back_inserter(closed));
   });
   for (std::size_t book = 0; name == "books" && book < system().books.size(); ++book)
     for (const auto number : step.at("numbers").value(system().books[book].name, std::vector<std::uint64_t>()))

@@ -73,7 +73,8 @@ nlohmann::json show_build(const storage::build_state& b);
 /// Adds the component "builds", if there are any.
 void add_builds_health(health_report& to, const std::vector<storage::build_state>& builds);
 /// `id`: only that item; empty: all.
-nlohmann::json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id);
+nlohmann::json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id,
+                                 bool may_be_settled);
 nlohmann::json losses_report(const system_declaration& system, const storage::snapshot& now);
 nlohmann::json circuit_breakers_report(const services& shared);
 nlohmann::json supervisors_report(const services& shared);

@@ -234,13 +234,14 @@ static json json_of_items(const std::vector<storage::loss_item>& items, const sy
   return all;
 }
 
-json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id) {
-  const auto open = storage::read_open_items(now, id);
+json open_items_report(const system_declaration& system, const storage::snapshot& now, const std::string& id, bool may_be_settled) {
+  auto open = storage::read_open_items(now, id);
+  if (const auto settled = may_be_settled ? storage::find_settled_item(now, id) : std::nullopt) open.items.push_back(*settled);
   return {{"open", json_of_items(open.items, system)}, {"complete", open.is_complete}};
 }
 
 json losses_report(const system_declaration& system, const storage::snapshot& now) {
-  auto report = open_items_report(system, now, {});
+  auto report = open_items_report(system, now, {}, false);
   report["settled"] = json_of_items(storage::read_settled_items(now), system);
   return report;
 }

@@ -47,7 +47,8 @@ void join_open_items(nlohmann::json& report) {
 
 void settle_open_items(const settlement_request& wanted, const settlement_step_runner& in_all_shards, const settlement_handler& done) {
   using nlohmann::json;
-  in_all_shards({{"step", "find"}, {"id", wanted.id}}, [=](const result<json>& found) {
+  const bool may_repeat = wanted.writes_off && !wanted.id.empty();
+  in_all_shards({{"step", "find"}, {"id", wanted.id}, {"mayRepeat", may_repeat}}, [=](const result<json>& found) {
     if (!found) return done(found);
     std::set<std::string> ids;
     std::map<std::string, std::set<std::uint64_t>> numbers;  // by book
@@ -60,7 +61,8 @@ void settle_open_items(const settlement_request& wanted, const settlement_step_r
       }
     }
     if (ids.empty() && !wanted.id.empty()) return done(rejection::not_found("There is no open item '" + wanted.id + "'."));
-    const json close{{"step", "close"}, {"ids", ids}, {"writesOff", wanted.writes_off}, {"by", wanted.by}, {"reason", wanted.reason}};
+    const json close{{"step", "close"},        {"ids", ids}, {"writesOff", wanted.writes_off}, {"by", wanted.by}, {"reason", wanted.reason},
+                     {"mayRepeat", may_repeat}};
     const json outcome{{"settled", ids}, {"complete", is_complete}};
     in_all_shards({{"step", "books"}, {"numbers", numbers}, {"writesOff", wanted.writes_off}}, [=](const result<json>& checked) {
       if (!checked) return done(checked);

@@ -5,7 +5,10 @@
 //   books: it accepts the differences under the items' numbers. To resolve an item, it refuses if there is one.
 //   close: it replaces its items by settlements.
 //
-// An item stays open until the last step, so the same request completes a settlement that has failed. Pure.
+// An item stays open until the last step, so the same request completes a settlement that has failed.
+//
+// Closing lifts the item's fences, and the messages that have waited may then change its differences. So an item that is named by its id
+// can be written off again. Pure.
 #pragma once
 
 #include <functional>

@@ -278,17 +278,26 @@ std::vector<loss_item> read_settled_items(const snapshot& s) {
   return all;
 }
 
-std::vector<meta_entry> close_open_item(const snapshot& s, const std::string& id, const loss_settlement& settlement) {
+std::optional<loss_item> find_settled_item(const snapshot& s, const std::string& id) {
+  std::optional<loss_item> found;
+  scan_losses(s, settlements_prefix, [&](std::string_view key, std::string_view bytes) {
+    if (key.substr(settlements_prefix.size() + 2 * sizeof(std::uint64_t)) == id) found = loss_item::decode(bytes);
+    return !found;
+  });
+  return found;
+}
+
+std::vector<meta_entry> close_open_item(const snapshot& s, const std::string& id, const loss_settlement& settlement, bool may_repeat) {
   std::vector<meta_entry> changes;
   scan_losses(s, prefix_of_item(id), [&](std::string_view key, std::string_view) {
     changes.emplace_back(key, "");
     return true;
   });
-  if (changes.empty()) return changes;
-  auto item = read_open_items(s, id).items.front();
-  item.settlement = settlement;
+  auto item = !changes.empty() ? read_open_items(s, id).items.front() : may_repeat ? find_settled_item(s, id) : std::nullopt;
+  if (!item) return changes;
+  item->settlement = settlement;
   const auto newest_first = number_key(~static_cast<std::uint64_t>(settlement.at.ms));
-  changes.emplace_back(std::string(settlements_prefix) + newest_first + number_key(read_shard_position(s).shard) + id, encode_item(item));
+  changes.emplace_back(std::string(settlements_prefix) + newest_first + number_key(read_shard_position(s).shard) + id, encode_item(*item));
   return changes;
 }
 

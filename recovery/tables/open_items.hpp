@@ -97,8 +97,12 @@ struct open_item_list {
 open_item_list read_open_items(const snapshot& s, const std::string& id = {});
 /// The newest 1,000.
 std::vector<loss_item> read_settled_items(const snapshot& s);
-/// Replaces the item's entries by a settled item. Empty if it is not open in this shard.
-std::vector<meta_entry> close_open_item(const snapshot& s, const std::string& id, const loss_settlement& settlement);
+/// The item as it was last settled in this shard.
+std::optional<loss_item> find_settled_item(const snapshot& s, const std::string& id);
+/// Replaces the item's entries by a settled item. Empty if it is not open in this shard, unless `may_repeat`: then an item that is settled
+/// already gets a further settlement.
+std::vector<meta_entry> close_open_item(const snapshot& s, const std::string& id, const loss_settlement& settlement,
+                                        bool may_repeat = false);
 
 meta_entry accepted_difference_entry(const system_declaration& system, const book_sums::number_difference& d, timestamp now);
 /// Call it before `sums` counts anything.

@@ -141,6 +141,7 @@ TEST_CASE("recovery: given data of another history, then only their shard stops,
   auto foreign = image_of(c[shard]);
   if (GENERATE(true, false)) {
     c.restore(c.size());
+    c.wait(1s);
   } else {
     split_cafeteria other_system(7);
     foreign = image_of(other_system[shard]);

@@ -148,6 +148,19 @@ TEST_CASE("settlement: given a book that differs, then its item is resolved only
   c.verify();
 }
 
+TEST_CASE("settlement: given a difference that changes after its write-off, then the item can be written off again") {
+  damaged_cafeteria c(testing::layout{1, true});
+  const auto id = c.open_item(1);
+  REQUIRE(c.settle({id, true, "first"}).ok());
+  REQUIRE(c.place() == 1);
+  CHECK(c.settle({{}, true, "all that are open"}).ok());
+  CHECK_FALSE(c.is_balanced());
+  CHECK(c.settle({"order/2", true, "no item"}).why().kind == rejection_kind::not_found);
+  REQUIRE(c.settle({id, true, "second"}).ok());
+  CHECK(c.is_balanced());
+  CHECK(c.listed("settled").at(0).at("settlement").at("reason") == "second");
+}
+
 TEST_CASE("settlement: given a recovered shard that must count its books again, then the first request settles the item") {
   damaged_cafeteria c(testing::layout{1, true}, 0);
   const auto id = c.open_item(c.place());

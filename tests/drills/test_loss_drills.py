@@ -20,7 +20,7 @@ def test_a_loss_is_written_off_and_that_survives_a_restore(tmp_path):
         assert f"survives: {ids[0]} Ordered " in losses("list").stdout and '"amt":' in losses("list").stdout
         assert len(gateway.get("/actuator/losses").json()["open"]) == 3, "each shard has an item that fences it, but the list has it once"
         order = "/orders/" + ids[0].split("/")[1]
-        fenced = gateway.patch(order, {"status": "OrderCanceled"})
+        fenced = gateway.patch(order, json={"status": "OrderCanceled"})
         assert (fenced.status_code, fenced.json()["type"]) == (409, "/problems/fenced") and ids[0] in fenced.json()["detail"]
         assert gateway.get(order).ok
         assert "crema losses list" in run("health", "--url", gateway.base).stdout

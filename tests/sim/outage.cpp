@@ -9,6 +9,7 @@
 #include "core/declaration/microservices.hpp"
 #include "core/queries/settlement.hpp"
 #include "recovery/tables/lineage.hpp"
+#include "recovery/tables/open_items.hpp"
 #include "testkit/sim/asked.hpp"
 #include "testkit/sim/checks.hpp"
 #include "testkit/sim/simulation.hpp"
@@ -73,7 +74,7 @@ class outage_run {
       operator_commands(*site_->cluster(), workload_.declare, random_).recover(disks);
     }
     site_->heal();
-    come_to_rest("after the recovery", false);
+    come_to_fences("after the recovery");
     if (!found_.none()) return;
     known_.made.clear();
     for (int i = 0; i < 2 * commands; ++i) ask(workload_.next(random_, known_));
@@ -81,8 +82,11 @@ class outage_run {
       if (c.resource && !c.key_of && numbers_before.contains(c.resource->collection))
         for (const auto number : known_.made[c.resource->collection])
           found_.expect(std::ranges::count(numbers_before.at(c.resource->collection), number) == 0, c.name, "/", number, " is made twice");
-    come_to_rest("after more requests", false);
-    if (found_.none()) write_off_all();
+    come_to_fences("after more requests");
+    if (!found_.none()) return;
+    const auto items = write_off({});
+    come_to_rest("after the fences are lifted", false);
+    for (const auto& id : items) write_off(id);  // the messages that have waited may have changed its differences
     come_to_rest("after the settlement");
     if (found_.none()) verify_shards(site_->acting(), found_);
   }
@@ -173,7 +177,9 @@ class outage_run {
     site_->kill_microservice(victim);
   }
 
-  void write_off_all() {
+  // Returns the ids. `id`: empty for all.
+  std::vector<std::string> write_off(const std::string& id) {
+    std::vector<std::string> settled;
     const auto in_all_shards = [this](const nlohmann::json& step, const settlement_handler& done) {
       const auto answers = std::make_shared<std::vector<result<nlohmann::json>>>();
       const auto shards = site_->acting();
@@ -186,9 +192,11 @@ class outage_run {
       }
       done(result<nlohmann::json>(all));
     };
-    settle_open_items({{}, true, "lost"}, in_all_shards, [this](const result<nlohmann::json>& outcome) {
-      if (!outcome) found_.add("the open items cannot be written off: ", outcome.why().detail);
+    settle_open_items({id, true, "lost"}, in_all_shards, [&](const result<nlohmann::json>& outcome) {
+      if (!outcome) return found_.add("the open items cannot be written off: ", outcome.why().detail);
+      outcome->at("settled").get_to(settled);
     });
+    return settled;
   }
 
   void wait_for_rest() {
@@ -205,10 +213,17 @@ class outage_run {
       if (const auto books = shard->node().inspect("books"); must_balance && !system_.books.empty() && books["status"] != "balanced")
         found_.add(when, ", the books do not balance: ", books.dump());
   }
-  bool is_at_rest() {
-    const auto serves = [](testing::virtual_node* n) { return n->node().is_confirmed(); };
-    return site_->why_not_converged().empty() && std::ranges::all_of(site_->acting(), serves);
+  // A message for a fenced aggregate stays in its outbox, so a system with open items may not become idle.
+  void come_to_fences(const std::string& when) {
+    const auto has_items = [](testing::virtual_node* n) { return storage::has_open_items(*n->shared().store.read()); };
+    wait_for_rest();
+    if (std::ranges::none_of(site_->acting(), has_items)) return come_to_rest(when, false);
+    found_.expect(all_serve(), when, ", a shard does not serve");
   }
+  bool all_serve() {
+    return std::ranges::all_of(site_->acting(), [](testing::virtual_node* n) { return n->node().is_confirmed(); });
+  }
+  bool is_at_rest() { return site_->why_not_converged().empty() && all_serve(); }
 
   exchange_ptr send(const client_operation& operation) { return send(operation, site_->facades()); }
   exchange_ptr send(const client_operation& operation, const std::vector<transport*>& nodes) {

@@ -181,7 +181,7 @@ void add_losses(command_line& line, repair_arguments& args) {
   resolve.add_option("--reason", o.reason, "What was done; it is recorded");
   auto& write_off = line.add_remote(group, "write-off", "Close an item, and accept its differences in the books",
                                     [&] { return settle_losses(line.node(), "write-off", args.settlement); });
-  write_off.add_option("ID", o.id, "The item, as the list shows it");
+  write_off.add_option("ID", o.id, "The item, as the list shows it; also a settled one whose difference has changed");
   write_off.add_flag("--all", o.all, "All open items")->excludes("ID");
   write_off.add_option("--reason", o.reason, "Why; it is recorded")->required();
   group.footer(

@@ -136,8 +136,8 @@ TEST_CASE("whole: a restore that never had a commit is begun again, and nothing 
   restoring.to_restore = true;
   run_and_kill([&] { open_lmdb(d.path, restoring).release(); });
   for (const auto& options : {lmdb_options{}, reading()}) {
-    CHECK(opening(d.path, options).code == storage_errc::format);
-    CHECK_THAT(opening(d.path, options).text, Catch::Contains("run 'crema restore' again"));
+    CHECK(opening(d.path, options).code == storage_errc::outdated);
+    CHECK_THAT(opening(d.path, options).text, Catch::Contains("Run 'crema restore' again"));
   }
   put(*open_lmdb(d.path, restoring), "a", "1");
   CHECK(open_lmdb(d.path)->read()->count(table::state) == 1);
