@@ -254,7 +254,9 @@ void shard::start() {
 }
 
 void shard::connect_partners(std::function<void(const std::string&)> give_up) {
-  const auto greet = [this](shard_id partner) { send_to(shared_->directory.recovery.get(), greet_partner{partner}); };
+  const auto greet = [this](shard_id partner, std::chrono::milliseconds delay) {
+    send_to(shared_->directory.recovery.get(), greet_partner{partner, delay});
+  };
   auto& partners = shared_->partners.emplace(*shared_, shared_->contexts,
                                              partner_shards::ports{*given_.requests, std::move(give_up), greet, given_.on_confirmed});
   journal_->extend_commits_by(std::bind_front(&partner_shards::add_to, &partners));

@@ -127,7 +127,7 @@ bool partner_shards::admit(shard_id from, message_kind kind, std::string_view st
   if (found == verdict::dropped || phase_ == phase::not_current) return false;
   if (found == verdict::foreign) return kind == message_kind::greet;  // the stamp of the reply may stop that shard
   if (is_of_recovery(kind)) return true;
-  if (found == verdict::refused) ports_.greet(from);
+  if (found == verdict::refused) ports_.greet(from, {});
   return found == verdict::accepted && serves();
 }
 
@@ -164,7 +164,7 @@ void partner_shards::learn_origin(shard_id from, std::uint64_t presented, bool i
   append_request note{.deferrable = true};
   note.derived.meta.emplace_back(storage::origin_key, storage::number_key(origin));
   shared_.journal.append(std::move(note));
-  for (shard_id partner = 1; is_new_system && partner < shared_.settings.place.shards; ++partner) ports_.greet(partner);
+  for (shard_id partner = 1; is_new_system && partner < shared_.settings.place.shards; ++partner) ports_.greet(partner, {});
 }
 
 storage::lineage partner_shards::known_of(shard_id partner) {
@@ -178,7 +178,22 @@ storage::lineage partner_shards::own() {
   return own_;
 }
 
+// A shard on the same node would be reverted together with this one, so it is no witness.
+void partner_shards::inform_witness() {
+  const auto now_ms = shared_.time.steady_ms();
+  if (now_ms < next_witness_at_ms_ || !serves()) return;
+  next_witness_at_ms_ = now_ms + witness_delay.count() / 2;  // so each commit has time to become durable before a greeting
+  const auto place = shared_.settings.place;
+  for (shard_id left = place.shards; left > 0; --left) {
+    const auto& route = ports_.requests.route(last_witness_ = (last_witness_ + 1) % place.shards);
+    const auto node = route.leader().node;
+    if (last_witness_ != place.shard && !route.is_down() && !node.empty() && node != ports_.requests.node())
+      return ports_.greet(last_witness_, witness_delay);
+  }
+}
+
 void partner_shards::add_to(storage::transaction& commit) {
+  inform_witness();
   const lock_guard lock(mutex_);
   if (!std::exchange(is_run_stored_, true)) storage::put_run(commit, first_sequence_, run_);
   for (shard_id shard = 0; shard < partners_.size(); ++shard)

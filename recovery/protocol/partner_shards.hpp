@@ -36,10 +36,13 @@ class partner_shards {
   /// How long it waits for a partner that has a leader. That is longer than any leader defers the start of its actors.
   static constexpr std::chrono::seconds answer_wait_max{15};
 
+  /// So long after a commit, a shard on another node has heard of it, also if the two exchange no other messages.
+  static constexpr std::chrono::milliseconds witness_delay{1000};
+
   struct ports {
     request_layer& requests;
     std::function<void(const std::string& why)> on_not_current;
-    std::function<void(shard_id)> greet;  ///< that partner must see this shard's stamp
+    std::function<void(shard_id, std::chrono::milliseconds delay)> greet;  ///< that partner must see this shard's stamp
     /// Set: the shard has yet to show that it is current, and this is called once it has. Any thread.
     std::function<void()> on_confirmed;
   };
@@ -88,6 +91,7 @@ class partner_shards {
   void catch_up() REQUIRES(mutex_);
   static bool learn(partner& p, const storage::lineage& presented);
   void learn_origin(shard_id from, std::uint64_t presented, bool is_recovering_there);
+  void inform_witness();
   std::string name_of(shard_id shard) const;
   void stop_for(const std::string& cause, bool is_remembered);
 
@@ -106,6 +110,10 @@ class partner_shards {
   std::vector<partner> partners_ GUARDED_BY(mutex_);  // by shard
   std::uint64_t origin_ GUARDED_BY(mutex_) = 0;
   bool is_run_stored_ GUARDED_BY(mutex_) = false;
+
+  // Only for add_to(), which the journal calls for one commit at a time.
+  shard_id last_witness_ = 0;
+  std::int64_t next_witness_at_ms_ = 0;
 
   request_endpoint network_;  // the last member, because its guard uses the others
 };

@@ -66,6 +66,7 @@ class shard_recovery : public base_actor {
           if (greetings_.accept(reply)) take_reply(reply.from, std::move(reply.what));
         },
         [this](greet_partner m) {
+          if (m.delay.count() > 0) return send_after(caf::actor_cast<caf::actor>(this), m.delay, greet_partner{m.which});
           if (!pending_ || !greetings_.is_open(m.which)) greetings_.send(m.which, {});
         },
         [this](recovery_is_on_disk) { continue_recovery(); }, [this](const incoming<recovery_inquiry>& m) { take_inquiry(m); },

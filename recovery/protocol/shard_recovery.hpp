@@ -2,10 +2,9 @@
 // completes `crema recover`, which had only the shard's own data (docs/adr/0089):
 //
 //   1. Each partner replies with what it knows of this shard. The journal and all numbers resume beyond that.
-//   2. Each partner reads its journal from the loss on. It sends the messages and verdicts that it has already delivered, and an entry of
-//   an
-//      open item for each record that depends on a lost one. This shard passes on what other shards must know: the entries that fence
-//      their aggregates, and the transactions that have committed, although their roots are lost.
+//   2. Each partner reads its journal from the loss on. It sends the messages and verdicts that it has already delivered, and an entry
+//      of an open item for each record that depends on a lost one. This shard passes on what other shards must know: the entries that
+//      fence their aggregates, and the transactions that have committed, although their roots are lost.
 //   3. This shard ends its pending steps. It records them if no step of their transaction is lost, and drops them otherwise.
 //
 // The other actors start afterwards. Each step can be repeated.
@@ -24,6 +23,7 @@ namespace crema::actors {
 
 struct greet_partner {
   shard_id which = 0;
+  std::chrono::milliseconds delay{0};
 };
 
 struct shard_recovery_dependencies : shard_dependencies {

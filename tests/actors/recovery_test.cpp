@@ -83,6 +83,20 @@ TEST_CASE("recovery: given a reverted shard, then it stops before any partner ta
   CHECK_THROWS_WITH(orders.start(), Catch::Contains("has gone back in time"));
 }
 
+TEST_CASE("recovery: given a reverted shard whose commits have concerned no other shard, then it is noticed all the same") {
+  testing::stepped_shards c(cafeteria::cafeteria(), {}, {2, false});
+  c.wait(3s);
+  const auto earlier = image_of(c[1]);
+  c.intercepts = [](const testing::shard_message& m) { return !m.is_about<actors::shard_greeting>(); };
+  c[1].skip_to(1000);
+  c.run_until_idle();
+  c.wait(actors::partner_shards::witness_delay + 100ms);
+  put_back(c[1], earlier);
+  c[1].start();
+  c.wait(1s);
+  CHECK_THAT(c[1].failed_with, Catch::Contains("has gone back in time"));
+}
+
 TEST_CASE("recovery: given a node that has just started, then its shard waits for the partners that run, and only briefly for others") {
   split_cafeteria c;
   auto& orders = c.shard_of("order");

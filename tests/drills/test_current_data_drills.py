@@ -113,6 +113,7 @@ def test_a_reverted_node_of_a_sharded_cluster_is_not_read_and_does_not_write_the
         shutil.copytree(n3.data, tmp_path / "snapshot")
         n3.start()
         lost = sell_in_all_shards()
+        n1.restart()  # its greeting makes it a witness at once
         await_backup(n3)
         lose(n3)
         shutil.move(tmp_path / "snapshot", n3.data)
@@ -170,7 +171,7 @@ def test_a_restore_that_is_killed_at_any_step_leaves_nothing_that_starts_and_can
     back_up(original, tmp_path / "backup")
     node, target = Node(tmp_path, {"cluster.shards": 2}), tmp_path / "restored"
     for step in itertools.count(1):
-        if (target / "order").exists():  # it is complete, so the command does not remove it
+        if any(target.glob("[a-z]*/shard-0")):  # a microservice's directory is complete, so the command does not remove it
             shutil.rmtree(target)
         done = run("restore", tmp_path / "backup", "--data", target, *layout,
                    env={**os.environ, "LD_PRELOAD": str(library), "KILLED_AT_RENAME": str(step)})

@@ -195,7 +195,7 @@ def test_the_copy_loses_what_a_recovered_microservice_has_lost(tmp_path, databas
         untouched = payments_schema()
     order.start()
     services.wait_until_whole()
-    check_orders([kept, place_with_key(gateway)])
+    check_orders([kept, place_with_key(gateway, "01099999999")])  # the first customer's sale is fenced
     assert payments_schema() == untouched != []
 
 

@@ -11,13 +11,13 @@ namespace crema::storage {
 
 /// `cause` completes "The data directory is not current: ", and `fix` is a sentence. Neither ends with a full stop.
 inline storage_error not_current(std::string_view cause,
-                                 std::string_view fix = "Start the node on its current data, or run 'crema recover'") {
-  return {storage_errc::outdated, "The data directory is not current: " + std::string(cause) + ". " + with_program_name(std::string(fix)) +
-                                      " (docs/errors/node/not-current.md)."};
+                                 const std::string& fix = with_program_name("Start the node on its current data, or run 'crema recover'")) {
+  return {storage_errc::outdated,
+          "The data directory is not current: " + std::string(cause) + ". " + fix + " (docs/errors/node/not-current.md)."};
 }
 
 inline storage_error unfinished_restore_error() {
-  return not_current("it is from a restore that was not finished", "Run 'crema restore' again");
+  return not_current("it is from a restore that was not finished", with_program_name("Run 'crema restore' again"));
 }
 
 }  // namespace crema::storage
