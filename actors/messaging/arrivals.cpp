@@ -1,5 +1,6 @@
 #include "actors/messaging/arrivals.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <utility>
@@ -30,8 +31,12 @@ class arrivals : public base_actor {
     shared_.journal.after_durable(this, predecessor_is_on_disk{});
     return handle([this](predecessor_is_on_disk) { is_ready_ = true; },
                   [this](const incoming_batch& a) {
-                    if (is_ready_ && (a.was_lost || admits(a.what))) take(a);
+                    if (is_ready_ && admits(a.what) && take(a.from, a.what)) confirm_when_durable(a.done);
                     gate_.proceed();
+                  },
+                  [this](const lost_batches& lost) {
+                    const auto is_taken = [this](const auto& batch) { return take(batch.first, batch.second); };
+                    if (is_ready_ && std::ranges::all_of(lost.by_sender, is_taken)) confirm_when_durable(lost.done);
                   },
                   [this](const timer_clearance& wanted) {
                     gate_.request(wanted);
@@ -81,14 +86,18 @@ class arrivals : public base_actor {
     return true;
   }
 
-  void take(const incoming_batch& a) {
-    const auto& b = a.what;
+  // Returns whether all its messages are recorded.
+  bool take(shard_id from, const message_batch& b) {
     std::vector<storage::stored_message> fresh;
-    const bool is_readable = decode(a.from, b, fresh);
-    std::erase_if(fresh, [&](const auto& m) { return m.ref.id <= last_from(a.from, b.context); });
-    if (!record(a.from, b, std::move(fresh))) return quit();
-    if (!is_readable) return;
-    const auto confirm = [done = a.done, &log = shared_.journal, recorded_in = recorded_in_] {
+    const bool is_readable = decode(from, b, fresh);
+    std::erase_if(fresh, [&](const auto& m) { return m.ref.id <= last_from(from, b.context); });
+    if (record(from, b, std::move(fresh))) return is_readable;
+    quit();
+    return false;
+  }
+
+  void confirm_when_durable(const std::function<void(const batch_receipt&)>& done) {
+    const auto confirm = [done, &log = shared_.journal, recorded_in = recorded_in_] {
       const batch_receipt receipt{log.durable()};
       assert_that(recorded_in < receipt.next_sequence, "a receipt leaves only after its messages are durable");
       done(receipt);

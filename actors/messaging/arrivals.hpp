@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include <crema/record.hpp>
@@ -20,7 +21,13 @@ struct incoming_batch {
   shard_id from = 0;
   message_batch what;
   std::function<void(const batch_receipt&)> done;
-  bool was_lost = false;  ///< they have arrived before, so they need no admission
+};
+
+/// Messages that have arrived before, and that this shard has lost. They are recorded in this order, and need no admission.
+/// `done`: as above.
+struct lost_batches {
+  std::vector<std::pair<shard_id, message_batch>> by_sender;
+  std::function<void(const batch_receipt&)> done;
 };
 
 struct arrivals_dependencies : timer_gate_dependencies {

@@ -120,7 +120,7 @@ struct engine {
   std::shared_ptr<net::ssl::context> certificates;                       ///< none: in plain text
   net::io_context io{1};                                                 ///< run only by the transport thread
   net::thread_pool disk{1};                                              ///< for file I/O, which may block
-  std::map<std::string, std::weak_ptr<connection>> incoming_batch = {};  ///< files, by name
+  std::map<std::string, std::weak_ptr<connection>> incoming_files = {};  ///< files, by name
   steady::time_point next_chunk_at = {};
   std::atomic<std::uint64_t> cluster_id{0};  ///< 0: none yet
   const std::uint64_t incarnation = process::random_number();

@@ -240,8 +240,8 @@ class file_receiver : public connection_handler, public std::enable_shared_from_
     check_name(in.rest());
     path_ = engine_.owner.directory / in.rest();
     // The sender has restarted the transfer, or another node sends it now. The old connection's writes run first on the disk thread.
-    std::erase_if(engine_.incoming_batch, [](const auto& one) { return one.second.expired(); });
-    if (const auto old = std::exchange(engine_.incoming_batch[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent again");
+    std::erase_if(engine_.incoming_files, [](const auto& one) { return one.second.expired(); });
+    if (const auto old = std::exchange(engine_.incoming_files[path_.filename()], c.weak_from_this()).lock()) old->close("it is sent again");
     c.stop_reading();
     engine_.on_disk(
         c, [path = path_, bytes = bytes_] { return open_part(path, bytes); },

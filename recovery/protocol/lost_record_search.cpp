@@ -82,7 +82,9 @@ class piece_builder {
     for (const auto& ref : r.consumed)
       if (storage::destination_shard(ref.where) == search_.recovering)
         if (const auto sent = read_sent_message(data_, ref, search_.types); !is_old || sent.payload.as<notification>() == nullptr)
-          storage::encode_message(sent, piece.messages[search_.types.contexts[ref.where.context]], search_.types);
+          storage::encode_message(
+              sent, piece.messages.emplace_back(lost_message{search_.types.contexts[ref.where.context], ref.id.sequence}).encoded,
+              search_.types);
   }
 
   const lost_record_search& search_;
@@ -105,6 +107,7 @@ recovery_piece lost_record_search::next_piece(const storage::snapshot& data) con
     return true;
   });
   builder.piece.position = log.position();
+  std::ranges::stable_sort(builder.piece.messages, {}, &lost_message::sequence);
   builder.add_stored_entries();
   return std::move(builder.piece);
 }

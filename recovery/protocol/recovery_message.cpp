@@ -88,9 +88,10 @@ std::string recovery_piece::encode() const {
   put_list(out, verdicts, put_recovered_verdict);
   put_list(out, new_entries, put_meta_entry);
   put_list(out, stored_entries, put_meta_entry);
-  for (const auto& [context, encoded] : messages) {
-    out.varint(to_number(context));
-    out.bytes(encoded);
+  for (const auto& m : messages) {
+    out.varint(to_number(m.context));
+    out.varint(m.sequence);
+    out.bytes(m.encoded);
   }
   return out.str();
 }
@@ -101,10 +102,7 @@ recovery_piece recovery_piece::decode(std::string_view bytes) {
   read_list(in, m.verdicts, read_recovered_verdict);
   read_list(in, m.new_entries, read_meta_entry);
   read_list(in, m.stored_entries, read_meta_entry);
-  while (!in.done()) {
-    const auto context = static_cast<stored_id>(in.varint());
-    m.messages.emplace(context, in.bytes());
-  }
+  while (!in.done()) m.messages.push_back({static_cast<stored_id>(in.varint()), in.varint(), std::string(in.bytes())});
   return m;
 }
 

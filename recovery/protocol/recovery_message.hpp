@@ -43,13 +43,20 @@ struct recovered_verdict {
   std::vector<storage::participant> participants{};
 };
 
+/// A message that a partner had delivered after the fork.
+struct lost_message {
+  stored_id context{};         ///< of its receiver
+  std::uint64_t sequence = 0;  ///< of the record that has sent it
+  std::string encoded{};       ///< by encode_message()
+};
+
 /// What a part of a partner's journal says about the records that a shard has lost.
 struct recovery_piece {
   std::uint64_t position = 0;                         ///< where the following piece begins
   std::string entries_after{};                        ///< likewise, among the partner's stored entries
   bool has_more = false;                              ///< in either
   std::vector<recovered_verdict> verdicts{};          ///< of the inquiry's `pending` chains, and of committed chains whose roots are lost
-  std::map<stored_id, std::string> messages{};        ///< delivered after the fork, by context: encode_message() of each
+  std::vector<lost_message> messages{};               ///< in the order of their sequences
   std::vector<storage::meta_entry> new_entries{};     ///< of open items
   std::vector<storage::meta_entry> stored_entries{};  ///< from earlier losses, which fence aggregates of the recovering shard
 

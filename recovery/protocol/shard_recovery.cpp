@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,15 +31,20 @@ struct inquiry_is_answerable {
 };
 struct piece_is_recorded {
   shard_id from = 0;
-  std::uint64_t round = 0;
-  std::shared_ptr<const recovery_piece> piece;
+  std::shared_ptr<recovery_piece> piece;
+};
+struct redelivery_is_recorded {
+  std::uint64_t number = 0;
+};
+struct redelivery_is_overdue {
+  std::uint64_t number = 0;
 };
 
 // The second step, with one partner. It has one open inquiry at a time.
 struct partner_exchange {
   recovery_inquiry inquiry;
-  std::uint64_t round = 0;  // counts the inquiries
-  bool is_open = false, has_more = true;
+  bool has_begun = false, is_open = false, has_more = true;
+  std::deque<lost_message> messages;        // that are not recorded yet
   std::deque<storage::meta_entry> entries;  // for later inquiries, like the verdicts
   std::deque<recovered_verdict> verdicts;
 };
@@ -74,12 +80,21 @@ class shard_recovery : public base_actor {
         [this](response_to<recovery_inquiry>& piece) {
           if (inquiries_.accept(piece)) take_piece(piece.from, std::move(piece.what));
         },
-        [this](const piece_is_recorded& m) { advance(m); });
+        [this](const piece_is_recorded& m) { advance(m); },
+        [this](redelivery_is_recorded m) {
+          if (m.number != redeliveries_ || !redelivery_) return;
+          redelivery_.reset();
+          proceed();
+        },
+        [this](redelivery_is_overdue m) {
+          if (m.number == redeliveries_ && redelivery_) send_redelivery();
+        });
   }
 
   void on_exit() override {
     greetings_.cancel_all();
     inquiries_.cancel_all();
+    redelivery_.reset();  // it holds this actor
   }
 
   const char* name() const override { return "crema.shard_recovery"; }
@@ -173,46 +188,72 @@ class shard_recovery : public base_actor {
       for (const auto& [other, its_reply] : replies_)
         if (other != partner && !its_reply.lost.empty()) inquiry.lost_elsewhere[other] = its_reply.lost;
     }
+    proceed();
+  }
+
+  void proceed() {
+    if (!redelivery_) redeliver();
     inquire();
+    if (!redelivery_ && std::ranges::none_of(exchanges_, [](const auto& e) { return e.second.is_open; })) finish();
+  }
+
+  // One partner may have sent a message only because this shard had handled another partner's. A cause has a lower sequence than its
+  // effects, so the messages of all partners are merged by their sequences, as far as the next one of each partner is known.
+  void redeliver() {
+    lost_batches merged;
+    const auto rank = [](const auto& e) {
+      const auto& next = e.second.messages;
+      return !next.empty() ? next.front().sequence : e.second.has_more ? 0 : std::numeric_limits<std::uint64_t>::max();
+    };
+    for (auto& batches = merged.by_sender;;) {
+      auto& [partner, exchange] = *std::ranges::min_element(exchanges_, {}, rank);
+      if (exchange.messages.empty()) break;
+      const auto& m = exchange.messages.front();
+      if (batches.empty() || batches.back().first != partner || batches.back().second.context != m.context)
+        batches.emplace_back(partner, message_batch{m.context, {}});
+      batches.back().second.messages += m.encoded;
+      exchange.messages.pop_front();
+    }
+    if (merged.by_sender.empty()) return;
+    merged.done = [self = caf::actor_cast<caf::actor>(this), number = ++redeliveries_](const batch_receipt&) {
+      send_to(self, redelivery_is_recorded{number});
+    };
+    redelivery_ = std::move(merged);
+    send_redelivery();
+  }
+
+  // The arrivals drop it while they start.
+  void send_redelivery() {
+    constexpr std::chrono::seconds repeat_after{1};
+    send_to(shared_.directory.arrivals.get(), *redelivery_);
+    send_after(this, repeat_after, redelivery_is_overdue{redeliveries_});
   }
 
   // A partner that has recorded steps for a verdict has new entries, so even one whose journal had ended is asked again.
   void inquire() {
     for (auto& [partner, e] : exchanges_) {
-      if (e.is_open || (!e.has_more && e.entries.empty() && e.verdicts.empty())) continue;
+      if (e.is_open || ((!e.has_more || !e.messages.empty()) && e.entries.empty() && e.verdicts.empty())) continue;
       e.is_open = true;
-      e.inquiry.is_first = ++e.round == 1;
+      e.inquiry.is_first = !std::exchange(e.has_begun, true);
       e.inquiry.entries = take_for_inquiry(e.entries);
       // The fences come first: a client that could retry its request must not see the aggregates unlocked.
       e.inquiry.verdicts = e.entries.empty() ? take_for_inquiry(e.verdicts) : std::vector<recovered_verdict>();
       inquiries_.send(partner, e.inquiry, partner_shards::recovery_purpose);
     }
-    if (std::ranges::none_of(exchanges_, [](const auto& e) { return e.second.is_open; })) finish();
   }
 
-  // The arrivals can drop a batch while they start. So the same piece is polled, until advance() finds it recorded.
   void take_piece(shard_id from, recovery_piece received) {
-    const auto piece = std::make_shared<const recovery_piece>(std::move(received));
-    const auto& exchange = exchanges_.at(from);
-    inquiries_.poll(from, exchange.inquiry, partner_shards::recovery_purpose);
-    const auto one_part_done = [left = std::make_shared<std::atomic<std::size_t>>(piece->messages.size() + 1),
-                                self = caf::actor_cast<caf::actor>(this),
-                                done = piece_is_recorded{from, exchange.round, piece}](auto&&...) {
-      if (--*left == 0) send_to(self, done);
-    };
-    for (const auto& [context, messages] : piece->messages)
-      send_to(shared_.directory.arrivals.get(), incoming_batch{from, {context, messages}, one_part_done, true});
-    append_request items{.on_durable = {one_part_done}};
+    const auto piece = std::make_shared<recovery_piece>(std::move(received));
+    append_request items{.on_durable = {[self = caf::actor_cast<caf::actor>(this), from, piece] {
+                           send_to(self, piece_is_recorded{from, piece});
+                         }}};
     shared_.open_items.change(piece->new_entries, items);
     shared_.open_items.change(piece->stored_entries, items);
     shared_.journal.append(std::move(items));
   }
 
   void advance(const piece_is_recorded& m) {
-    const auto at = exchanges_.find(m.from);
-    if (at == exchanges_.end() || !at->second.is_open || at->second.round != m.round) return;
-    inquiries_.cancel(m.from);
-    auto& exchange = at->second;
+    auto& exchange = exchanges_.at(m.from);
     exchange.is_open = false;
     exchange.has_more = m.piece->has_more;
     exchange.inquiry.position = m.piece->position;
@@ -220,7 +261,8 @@ class shard_recovery : public base_actor {
     for (const auto& entry : m.piece->new_entries) pass_on(entry);
     for (const auto& verdict : m.piece->verdicts)
       verdict.chain.shard == place_.shard ? pass_on(verdict, m.from) : verdicts_.push_back(verdict);
-    inquire();
+    std::ranges::move(m.piece->messages, std::back_inserter(exchange.messages));
+    proceed();
   }
 
   void pass_on(const storage::meta_entry& entry) {
@@ -293,6 +335,8 @@ class shard_recovery : public base_actor {
   std::optional<storage::pending_recovery> pending_;
   std::map<shard_id, greeting_reply> replies_;
   std::map<shard_id, partner_exchange> exchanges_;
+  std::optional<lost_batches> redelivery_;  // until it is recorded
+  std::uint64_t redeliveries_ = 0;
   std::set<storage::chain_id> passed_on_;    // the chains whose roots this shard has lost
   std::vector<recovered_verdict> verdicts_;  // for its own pending steps
 };

@@ -4,6 +4,10 @@
 #include "actors/supervision/services.hpp"
 #include "behaviors/cafeteria/cafeteria.hpp"
 #include "behaviors/cafeteria/order.hpp"
+#include "behaviors/rewards/mission.hpp"
+#include "behaviors/rewards/reward.hpp"
+#include "behaviors/rewards/rewards.hpp"
+#include "behaviors/rewards/wallet.hpp"
 #include "recovery/protocol/lost_record_search.hpp"
 #include "tests/actors/club.hpp"
 #include "tests/actors/disk_image.hpp"
@@ -232,6 +236,30 @@ TEST_CASE("recovery: given lost orders, then their numbers are not used again, a
   CHECK(c.count("order") == 2);
   CHECK(c.count("payment") == 4);
   CHECK(c.open_items("order") == std::set<std::string>{"order/2", "order/" + std::to_string(last)});
+}
+
+TEST_CASE("recovery: given lost messages of two shards, of which one has caused the other, then they arrive again in that order") {
+  testing::stepped_shards c(rewards::rewards(), {}, {1, true});
+  c.wait(1s);
+  auto& lost = c.shard_of("reward");
+  const auto earlier = image_of(lost);
+  c.shard_of("mission").ask("mission", {}, rewards::achieve_mission{});
+  c.wait(1s);
+  const auto exchanged = c.shard_of("wallet").send("wallet", 1, rewards::exchange_wallet{});
+  c.wait(1s);
+  REQUIRE(exchanged->ok());
+  const auto status = [&] { return c.rows<rewards::reward>("reward").at(1).status; };
+  const auto before = status();
+
+  put_back(lost, earlier);
+  c.intercepts = [slow = c.shard_of("mission").shared().settings.place.shard](const testing::shard_message& m) {
+    return m.from() == slow && m.is_about<actors::recovery_inquiry>();
+  };
+  recover(lost);
+  c.wait(1s);
+  c.intercepts = nullptr;
+  c.wait(3s);
+  CHECK(status() == before);
 }
 
 TEST_CASE("recovery: given a crash at any of its steps, then each lost message arrives once") {
