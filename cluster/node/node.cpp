@@ -144,7 +144,7 @@ std::vector<feed_source*> node::feeds() {
 
 void node::start() {
   log_->purge_unclaimed();
-  if (storage::begin_empty_marker.exists(directory_)) storage::begin_empty_marker.remove(directory_);  // the shards have seen it
+  may_begin_empty_ = storage::begin_empty_marker.exists(directory_);
   for (auto& s : shards_) s.start();
   if (!router_) return;
   levelling_.start();
@@ -166,6 +166,14 @@ void node::cancel_backups() {
 void node::reload_certificates() {
   for (auto& s : shards_) s.host().reload_certificates();
 }
+
+// The operator's consent must outlast a crash, until each shard has data again.
+void node::end_empty_start() try {
+  for (shard_id shard = 0; shard < shards_.size(); ++shard)
+    if (!host(shard).knows_leader()) return;
+  storage::begin_empty_marker.remove(directory_);
+  may_begin_empty_ = false;
+} catch (const storage::storage_error&) {}  // the next step tries again
 
 // After a start, the node is not ready before it does its part in every shard: a rolling restart relies on that. Only a shard that stays
 // without a leader, or a microservice that is down, is not waited for. Nor is the node ready while its data may be out of date.
@@ -192,10 +200,13 @@ instant node::step_joining() {
   }
   const auto now = env_->now();
   if (!serving.empty() && !serves_since_) serves_since_ = now;
-  has_joined_ = shard_map_->has_loaded() && !is_unconfirmed &&
-                (serving.size() + down == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max));
-  return has_joined_ ? event_loop::when_woken
-                     : now + std::clamp<instant::duration>(now.time_since_epoch() / 20, again_after_min, again_after_max);
+  if (shard_map_->has_loaded() && !is_unconfirmed &&
+      (serving.size() + down == shards_.size() || (!is_missed && now - serves_since_.value_or(now) >= election_max)))
+    has_joined_ = true;
+  if (may_begin_empty_) end_empty_start();
+  return has_joined_ && !may_begin_empty_
+             ? event_loop::when_woken
+             : now + std::clamp<instant::duration>(now.time_since_epoch() / 20, again_after_min, again_after_max);
 }
 
 void node::load_shard_map(const std::string& listed) {

@@ -49,6 +49,7 @@ class node {
 
  private:
   instant step_joining();
+  void end_empty_start();
   void load_shard_map(const std::string& listed);
 
   const std::shared_ptr<environment> env_;
@@ -67,6 +68,7 @@ class node {
   std::optional<std::string> old_numbers_ GUARDED_BY(mutex_);  // what it has learnt
   std::optional<instant> serves_since_;                        // any shard; only step_joining() uses it
   std::atomic<bool> has_joined_{false};
+  bool may_begin_empty_ = false;  // its directory has the marker of `crema recover`
   const std::unique_ptr<event_loop> joining_;
 };
 
