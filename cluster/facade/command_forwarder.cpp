@@ -56,6 +56,9 @@ void command_forwarder::ask(command_request request, response_handler on_answer)
                has_key = options.has_key](const actors::call_result<forwarded_response>& r) {
     if (r.response == nullptr) return tell({without_leader(cause_of(r.failure), either(before, r.failure.progress)), {}, false});
     auto& answer = r.response->answer;
+    // A recovery may have lost the key of an earlier attempt, whose transaction is then the open item.
+    if (answer.refused && answer.refused->kind == rejection_kind::fenced && r.earlier != completion::not_done)
+      answer.refused = rejection::outcome_unknown(answer.refused->detail + " This request was under way during that loss");
     answer.replayed = answer.replayed && has_key;  // a caller without a key gets its first answer
     tell(std::move(answer));
   };

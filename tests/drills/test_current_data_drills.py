@@ -28,7 +28,7 @@ def lose(*nodes):
 
 
 def refusal_without_serving(node, path):
-    """Launches the node, and reads from it until it exits. Returns its last lines."""
+    """Launches the node, and reads from it until it exits. Returns what it has printed."""
     def has_exited():
         for asked in (path, "/actuator/health/readiness"):
             try:
@@ -36,10 +36,11 @@ def refusal_without_serving(node, path):
             except requests.ConnectionError:
                 pass
         return node.process.poll() is not None
+    earlier = node.output.stat().st_size
     node.launch()
     wait_until(has_exited, "the node's exit", pause_s=0.001)
     assert node.wait_for_exit() == 1
-    return node.tail(2)
+    return node.output.read_bytes()[earlier:].decode()
 
 
 def check_sells(system, orders):
@@ -148,7 +149,7 @@ def test_a_reverted_microservice_with_several_replicas_is_not_read(tmp_path):
                     assert requests.get(f"{node.base}/payments/{lost}").status_code == 503
                 except requests.ConnectionError:
                     pass
-            return any(NOT_CURRENT in node.tail(2) for node in nodes)
+            return any(NOT_CURRENT in node.tail() for node in nodes)
         wait_until(is_refused, "the refusal", pause_s=0.001)
 
 

@@ -119,7 +119,7 @@ class request_endpoint {
       else
         return std::make_shared<response>(response::decode(bytes));
     }
-    void complete(void* r) override { finish({static_cast<response*>(r)}); }
+    void complete(void* r) override { finish({static_cast<response*>(r), {}, progress}); }
     void fail(call_failure failure) override { finish({nullptr, std::move(failure)}); }
     void drop() noexcept override { done_.reset(); }
 
