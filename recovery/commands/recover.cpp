@@ -481,7 +481,8 @@ class recovery_plan {
     return false;
   }
 
-  // A replica of a shared shard may have gone back with the rest of the directory, and would then forget its votes.
+  // A replica of a shared shard may have gone back with the rest of the directory, and would then forget its votes and entries. It
+  // could form a majority with a voter that lags. So it stays only if every majority needs all voters.
   void judge_other(shard_id shard) {
     const auto& own = own_[shard];
     if (is_cluster_ && !own.is_used()) return;
@@ -490,7 +491,8 @@ class recovery_plan {
       return 2 * std::ranges::count_if(voters, [this](const auto& node) { return env_.accepts_connections(node.second.address); }) >
              std::ssize(voters);
     };
-    if (can_open(own) && !(is_shared(shard) && can_be_spared())) {
+    const bool is_intact = can_open(own);
+    if (is_intact && (!is_shared(shard) || (voters.size() < 3 && !can_be_spared()))) {
       // Among peers, even a closed replica needs the ballot in its log.
       is_log_needed_ = is_log_needed_ || is_cluster_ || !storage::read_state_position(*own.data->read()).value().closed;
       return;
@@ -499,7 +501,7 @@ class recovery_plan {
     if (is_cluster_ && !own.data && !is_shared(shard))
       throw config::config_error(name + " cannot be read either. If other nodes have it, move " + own.directory.string() +
                                  " away; otherwise add --shard " + std::to_string(shard));
-    if (!is_cluster_ || (own.data && !can_be_spared()))
+    if (!is_cluster_ || (own.data && !is_intact && !can_be_spared()))
       throw config::config_error(name + " is damaged or missing too, and no majority of its replicas runs; start them, or add --shard " +
                                  std::to_string(shard));
     set_aside_[shard] = own.data ? cluster::read_replica_row(*own.data->read()).value().cluster : 0;
