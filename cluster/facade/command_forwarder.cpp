@@ -10,9 +10,15 @@ namespace {
 
 constexpr std::int64_t next_leader_within_ms = 1000;
 
+bool is_refused_as(const command_response& a, rejection_kind kind) noexcept { return a.refused && a.refused->kind == kind; }
+
 // The node that was asked has ended, or lost its term. It says whether the command may have been carried out.
 bool lost_its_leader(const command_response& a) noexcept {
-  return a.refused && (a.refused->kind == rejection_kind::stopped || a.refused->kind == rejection_kind::outcome_unknown);
+  return is_refused_as(a, rejection_kind::stopped) || is_refused_as(a, rejection_kind::outcome_unknown);
+}
+
+void doubt_outcome(command_response& a) {
+  a.refused = rejection::outcome_unknown(a.refused->detail + " An earlier attempt may have arrived");
 }
 
 std::string_view cause_of(const actors::call_failure& failure) noexcept {
@@ -56,9 +62,10 @@ void command_forwarder::ask(command_request request, response_handler on_answer)
                has_key = options.has_key](const actors::call_result<forwarded_response>& r) {
     if (r.response == nullptr) return tell({without_leader(cause_of(r.failure), either(before, r.failure.progress)), {}, false});
     auto& answer = r.response->answer;
-    // A recovery may have lost the key of an earlier attempt, whose transaction is then the open item.
-    if (answer.refused && answer.refused->kind == rejection_kind::fenced && r.earlier != completion::not_done)
-      answer.refused = rejection::outcome_unknown(answer.refused->detail + " This request was under way during that loss");
+    // A recovery may have lost the key of an earlier attempt. The shard is then stopped, and afterwards that transaction is fenced.
+    const bool may_have_lost_key =
+        is_refused_as(answer, rejection_kind::stopped) || (!has_key && is_refused_as(answer, rejection_kind::fenced));
+    if (may_have_lost_key && r.earlier != completion::not_done) doubt_outcome(answer);
     answer.replayed = answer.replayed && has_key;  // a caller without a key gets its first answer
     tell(std::move(answer));
   };
@@ -114,9 +121,11 @@ void command_forwarder::execute(shard_facade& actors, const forwarded_command& c
   const auto& origin = respond.origin();
   request.time_limit = std::chrono::milliseconds(origin.time_left_ms);
   if (origin.needs_key && !request.idempotency) request.idempotency = key_of(origin);
-  actors.ask(std::move(request), [weak = weak_from_this(), respond = std::move(respond)](command_response a) {
+  const bool may_lack_key = command.request.idempotency && !actors.ready();  // as a shard does that is being recovered
+  actors.ask(std::move(request), [weak = weak_from_this(), may_lack_key, respond = std::move(respond)](command_response a) {
     if (const auto self = lost_its_leader(a) ? weak.lock() : nullptr; self && !self->is_serving_in(respond.origin().term))
       return respond.decline(completion_of(a.refused));
+    if (may_lack_key && is_refused_as(a, rejection_kind::stopped)) doubt_outcome(a);
     respond({std::move(a)});
   });
 }

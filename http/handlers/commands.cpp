@@ -288,7 +288,8 @@ response answered(const site& s, const request& r, const ask_plan& plan, const c
   response result{200, rows_media(r.accept)};
   if (answer.refused) {
     auto why = why_refused(s, r, plan, *answer.refused);
-    why.has_checked_key = true;  // a facade that could not look it up says that the outcome is unknown
+    // A facade that could not look the key up says that the outcome is unknown. A fence may be for this very request, whose key was lost.
+    why.has_checked_key = answer.refused->kind != rejection_kind::fenced;
     result = render(why, r);
   } else if (answer.answer) {
     result = {200, content::json, "{"};

@@ -195,6 +195,7 @@ response transport::whole_stream(stream_plan plan) const {
     for (const auto& e : found.events) append_feed_entry(r.body, facade_, e, plan.sse);
     plan.query.from = found.next;
     at_end = found.at_end;
+    r.close = found.waits;  // a real connection would wait for the rest
   }
   return r;
 }

@@ -255,18 +255,19 @@ TEST_CASE("command forwarder: given a context that is stopped on purpose, then t
   }
 }
 
-TEST_CASE("command forwarder: given a command that a lost leader may have executed, when the next one is fenced, then nobody knows") {
+TEST_CASE("command forwarder: given a command that a lost leader may have executed, when the next one has lost data, then nobody knows") {
   two_nodes all;
   const auto first = std::make_shared<fake::facade>(), second = std::make_shared<fake::facade>();
   first->how = fake::facade::mode::hold;
   second->how = fake::facade::mode::refuse;
-  second->refusal = {rejection_kind::fenced, "It is fenced.", {}, 0};
+  const auto kind = GENERATE(rejection_kind::fenced, rejection_kind::stopped);
+  second->refusal = {kind, "It has lost data.", {}, 0};
   all.lead(1, "n2", first);
   const auto repeated = all.order(*all.n1);
   all.deliver();
   all.lead(2, "n1", second);
   CHECK(repeated->value().refused->kind == rejection_kind::outcome_unknown);
-  CHECK(all.order(*all.n1)->value().refused->kind == rejection_kind::fenced);
+  CHECK(all.order(*all.n1)->value().refused->kind == kind);
 }
 
 TEST_CASE("command forwarder: generated keys ascend, and differ from those after a restart") {

@@ -22,6 +22,8 @@ def test_a_loss_is_written_off_and_that_survives_a_restore(tmp_path):
         order = "/orders/" + ids[0].split("/")[1]
         fenced = gateway.patch(order, json={"status": "OrderCanceled"})
         assert (fenced.status_code, fenced.json()["type"]) == (409, "/problems/fenced") and ids[0] in fenced.json()["detail"]
+        assert fenced.json()["outcome"] == "not-done"
+        assert gateway.patch(order, json={"status": "OrderCanceled"}, headers={"Idempotency-Key": "k"}).json()["outcome"] == "unknown"
         assert gateway.get(order).ok
         assert "crema losses list" in run("health", "--url", gateway.base).stdout
         back_up(gateway, tmp_path / "open")

@@ -274,7 +274,7 @@ class recovery_check {
   http::response ask(const std::function<exchange_ptr()>& send_once) {
     exchange_ptr x;
     await("a final answer", [&] {
-      if (x && x->answer && x->answer->status < 500) return true;
+      if (x && x->answer && x->answer->status < 500 && !x->answer->close) return true;
       if (!x || x->cut || (x->answer && cluster_.now() % 10 == 0)) x = send_once();
       return false;
     });
