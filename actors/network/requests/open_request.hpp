@@ -67,7 +67,7 @@ template <class Response>
 struct call_result {
   Response* response = nullptr;  ///< valid during the callback, which may move from it; null: see `failure`
   call_failure failure = {};
-  completion earlier = completion::not_done;  ///< of the attempts before the one that has got the response
+  completion earlier = completion::not_done;  ///< of the copies of the request before the last one
 };
 
 /// Lets the actors of a shard mark each message that they transmit, and check the mark of each that they receive. That covers requests,

@@ -119,7 +119,9 @@ class request_endpoint {
       else
         return std::make_shared<response>(response::decode(bytes));
     }
-    void complete(void* r) override { finish({static_cast<response*>(r), {}, progress}); }
+    void complete(void* r) override {
+      finish({static_cast<response*>(r), {}, latest.number > 1 || latest.copies > 1 ? progress : completion::not_done});
+    }
     void fail(call_failure failure) override { finish({nullptr, std::move(failure)}); }
     void drop() noexcept override { done_.reset(); }
 
