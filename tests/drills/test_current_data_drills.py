@@ -163,8 +163,8 @@ def test_a_dead_microservice_does_not_keep_another_from_starting(tmp_path):
         assert answered(lambda: payment.get(f"/payments/{order}")).status_code == 200
 
 
-@pytest.mark.parametrize("layout", [["--shards", 2], ["--microservices", "order+sale+drink+customercenter", "--shards", 2, "--set", "cluster.spareMicroservices=0"]])
-def test_a_restore_that_is_killed_at_any_step_leaves_nothing_that_starts_and_can_be_repeated(tmp_path, make_node, layout):
+@pytest.mark.parametrize("options", [["--shards", 2], ["--microservices", "order+sale+drink+customercenter", "--shards", 2, "--set", "cluster.spareMicroservices=0"]])
+def test_a_restore_that_is_killed_at_any_step_leaves_nothing_that_starts_and_can_be_repeated(tmp_path, make_node, options):
     library = tmp_path / "killed_at_rename.so"
     subprocess.run(["cc", "-shared", "-fPIC", "-o", library, REPOSITORY / "tests/support/killed_at_rename.c"], check=True)
     original = make_node()
@@ -174,7 +174,7 @@ def test_a_restore_that_is_killed_at_any_step_leaves_nothing_that_starts_and_can
     for step in itertools.count(1):
         if any(target.glob("[a-z]*/shard-0")):  # a microservice's directory is complete, so the command does not remove it
             shutil.rmtree(target)
-        done = run("restore", tmp_path / "backup", "--data", target, *layout,
+        done = run("restore", tmp_path / "backup", "--data", target, *options,
                    env={**os.environ, "LD_PRELOAD": str(library), "KILLED_AT_RENAME": str(step)})
         if done.returncode != -signal.SIGKILL:
             break
