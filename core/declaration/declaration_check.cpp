@@ -381,9 +381,6 @@ class declaration_check {
   }
 
   void check_sum(const record_type& row, const finder_declaration& sum) {
-    for (const auto& f : row.fields)
-      if (f.kind != field_kind::integer && !f.is_money && !f.nullable)
-        report("'" + sum.name + "' cannot add up '" + std::string(f.name) + "'; make it optional, so that a sum can leave it out");
     for (const auto by : sum.group_by)
       if (const auto& f = row.fields[by]; f.has_parts())
         report("'" + sum.name + "' cannot group by '" + std::string(f.name) + "'; give the row a field of its own to group by");

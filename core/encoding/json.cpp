@@ -177,8 +177,8 @@ std::string to_text(const field_spec& f, const void* object) {
   return json.front() == '"' ? json.substr(1, json.size() - 2) : json;
 }
 
-std::string to_json_text(const field_spec& f, const scalar& s) {
-  return text_by([&](text_appender& out) { put_scalar(out, f, s, time_format::rfc3339); });
+std::string to_json_text(const field_spec& f, const scalar& s, time_format times) {
+  return text_by([&](text_appender& out) { put_scalar(out, f, s, times); });
 }
 
 std::string to_stored_json(const nested& value) {

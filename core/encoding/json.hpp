@@ -51,7 +51,7 @@ void append_json_text(std::string& out, std::string_view text);
 std::string to_text(const field_spec& f, const void* object);
 
 /// A value of the field `f` as JSON text.
-std::string to_json_text(const field_spec& f, const scalar& s);
+std::string to_json_text(const field_spec& f, const scalar& s, time_format times = time_format::rfc3339);
 /// A record or a list with its hidden parts, for a copy that the node reads back.
 std::string to_stored_json(const nested& value);
 /// Reads such a text into the field `f` of `object`, and checks no limits. Throws std::invalid_argument if it is of another type.

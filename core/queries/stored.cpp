@@ -42,7 +42,12 @@ bool is_group_key(const finder_declaration& sum, std::size_t field) {
 }
 
 bool is_summed(const record_type& row, const finder_declaration& sum, std::size_t field) {
-  return !row.fields[field].nullable && !is_group_key(sum, field);
+  const auto& f = row.fields[field];
+  return (f.kind == field_kind::integer || f.is_money) && !f.nullable && !is_group_key(sum, field);
+}
+
+bool is_in_sum(const record_type& row, const finder_declaration& sum, std::size_t field) {
+  return is_summed(row, sum, field) || is_group_key(sum, field);
 }
 
 [[gnu::flatten]] bool row_filter::accepts(const scalar& own) const {
@@ -66,7 +71,7 @@ result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, con
     if (is_first) total = type.make();
     for (std::size_t at = 0; at < type.fields.size(); ++at) {
       const auto& f = type.fields[at];
-      if (is_first && (!f.nullable || is_group_key(sum, at)))
+      if (is_first && is_in_sum(type, sum, at))
         f.set(total.get(), f.get(r.row.data()));
       else if (is_summed(type, sum, at) && !add_to_total(f, total.get(), r.row.data()) && !f.hidden)
         return rejection::invalid({}, "The sum of '" + std::string(f.name) + "' is too large for the field's type; add up fewer rows.");

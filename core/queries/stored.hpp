@@ -157,8 +157,9 @@ struct event_page {
 struct finder_declaration;
 
 /// Computes a `.sum(…)`: one row for each group, numbered 1, 2, 3 … in their order. It has the fields that were searched for or grouped by,
-/// and the sum of each other integer that cannot be null. The rest is null. `rows` are those of all shards. Money that cannot be null is
-/// added up too: its currency is part of the group. Invalid if a sum does not fit in its field.
+/// and the sum of each other integer that cannot be null. Money that cannot be null is added up too: its currency is part of the group. The
+/// other fields keep their initial values, and must not be shown. `rows` are those of all shards. Invalid if a sum does not fit in its
+/// field.
 result<std::vector<stored_row>> sums_of(const std::vector<stored_row>& rows, const finder_declaration& sum);
 /// Adds an integer or money field of `row` to that of `total`. False: the sum does not fit, or the currencies differ.
 bool add_to_total(const field_spec& f, void* total, const void* row);
@@ -166,5 +167,7 @@ bool add_to_total(const field_spec& f, void* total, const void* row);
 bool is_group_key(const finder_declaration& sum, std::size_t field);
 /// Whether sums_of() adds up the field at this position.
 bool is_summed(const record_type& row, const finder_declaration& sum, std::size_t field);
+/// Whether a sum has a value for the field at this position: it adds the field up, or is grouped by it.
+bool is_in_sum(const record_type& row, const finder_declaration& sum, std::size_t field);
 
 }  // namespace crema

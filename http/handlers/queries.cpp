@@ -159,7 +159,7 @@ response list_answer(const list_call& l, const result<page>& found) {
   std::string body = "[";
   for (const auto& row : found->rows) {
     if (body.size() > 1) body += ',';
-    append_plain_row(body, l.entry, row);
+    l.is_sum() ? append_sum(body, l.entry, *l.finder, row) : append_plain_row(body, l.entry, row);
   }
   auto answer = json_response(200, body.append("]"));
   const auto links = page_links(finder_url(l.entry, base_here, *l.finder), query_without_page(query), l.paged, *found);

@@ -7,6 +7,7 @@
 #include "core/messages/forgotten.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
+#include "core/queries/stored.hpp"
 #include "http/extension/anonymous_access.hpp"
 #include "http/message/problem.hpp"
 #include "http/openapi/openapi_parts.hpp"
@@ -165,6 +166,18 @@ std::string plain_row_name(const system_declaration& system, const resource_decl
   return system.is_spring_compatible ? r.singular + "WithId" : row_component(r.singular);
 }
 
+// A field without a sum gets no type, because code generators handle the type `null` badly.
+json sum_schema(const system_declaration& system, const resource_declaration& r, const finder_declaration& sum) {
+  auto schema = row_schema(system, r);
+  if (system.is_spring_compatible) schema = with_id(std::move(schema));
+  for (const auto* const member : {"$schema", "title"}) schema.erase(member);
+  for (std::size_t at = 0; at < r.row->fields.size(); ++at)
+    if (const auto& f = r.row->fields[at]; !f.hidden && !is_in_sum(*r.row, sum, at))
+      schema["properties"][std::string(f.name)] = {{"description", "Always null: the sum does not add it up or group by it."}};
+  allow_additions(schema);
+  return schema;
+}
+
 operation finder_operation(const system_declaration& system, const resource_declaration& r, const finder_declaration& f) {
   auto o = page_operation(r, f.name + " among /" + r.collection, "finderSize");
   std::vector<std::string_view> among;
@@ -181,11 +194,12 @@ operation finder_operation(const system_declaration& system, const resource_decl
         parameter("query", field.name, true, parameter_schema(field), most ? "Less than or equal to this value." : compared));
   }
   if (!f.plain_array) return o;
-  o.responses["200"] = answer("One page; the others are in the Link header.",
-                              or_csv(as_json(list_of(schema_ref(plain_row_name(system, r))))), {"Link", "Crema-Missing-Shards"});
+  const auto item = f.sum_of ? sum_schema(system, r, f) : schema_ref(plain_row_name(system, r));
+  o.responses["200"] =
+      answer("One page; the others are in the Link header.", or_csv(as_json(list_of(item))), {"Link", "Crema-Missing-Shards"});
   o.description = "An array, oldest first. Without `sort`, pages count from the newest row.";
   if (!f.sum_of) return o;
-  o.description = "An array: the numeric fields of the rows that " +
+  o.description = "An array: the integers and the money of the rows that " +
                   (f.fields.empty() ? "the filters select" : r.finders[*f.sum_of].name + " finds") + ", added up";
   for (const auto at : f.group_by) o.description.append(at == f.group_by.front() ? " for each " : " and ").append(r.row->fields[at].name);
   o.description += ". A filter on a summed field selects sums; any other selects rows. An `id` is the position in this response.";

@@ -56,7 +56,7 @@ result<csv_format> csv_format::of(const record_type& row, std::string_view accep
 
 void csv_format::omit_unused(const record_type& row, const finder_declaration& sum) {
   for (std::size_t at = 0; at < row.fields.size(); ++at)
-    if (!is_summed(row, sum, at) && !is_group_key(sum, at))
+    if (!is_in_sum(row, sum, at))
       std::erase_if(table_.columns, [&](const auto& c) { return !c.is_key() && c.path.front() == &row.fields[at]; });
 }
 

@@ -160,6 +160,18 @@ void append_plain_row(std::string& out, const resource_entry& entry, const store
   out += '}';
 }
 
+void append_sum(std::string& out, const resource_entry& entry, const finder_declaration& sum, const stored_row& row) {
+  const auto& type = row.row.type();
+  out.append("{\"id\":").append(std::to_string(row.id));
+  for (std::size_t at = 0; at < type.fields.size(); ++at) {
+    const auto& f = type.fields[at];
+    const auto shown = is_in_sum(type, sum, at) ? f.get(row.row.data()) : scalar();
+    if (f.hidden || (f.sparse && shown == scalar())) continue;
+    out.append(",\"").append(f.name).append("\":").append(to_json_text(f, shown, time_format_of(*entry.system)));
+  }
+  out += '}';
+}
+
 std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p,
                             const page& found) {
   const auto url = collection_url(entry, base);

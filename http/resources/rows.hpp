@@ -42,6 +42,8 @@ std::string safe_in_json(std::string_view query);
 void append_resource(std::string& out, const resource_entry& entry, std::string_view base, const stored_row& row);
 /// `{"id":1,fields…}`: an element of a plain array.
 void append_plain_row(std::string& out, const resource_entry& entry, const stored_row& row);
+/// The same for a result of `sum`. A field that the sum has no value for is null.
+void append_sum(std::string& out, const resource_entry& entry, const finder_declaration& sum, const stored_row& row);
 
 /// One page of a collection.
 std::string collection_body(const resource_entry& entry, std::string_view base, std::string_view query, const paging& p, const page& found);

@@ -166,7 +166,8 @@ class resource_builder : protected detail::builder_base {
     return builder();
   }
   /// Adds up the integers of the rows that another finder finds: one sum for each combination of the members, as SQL's GROUP BY.
-  /// Money is added up too, with one sum for each currency. Optional fields are left out.
+  /// Money is added up too, with one sum for each currency. Any other field has no sum, and nor has an optional one: over HTTP it is
+  /// null, and in a C++ row it keeps its initial value.
   template <class... Member>
   Self& sum(std::string_view sum_name, std::string_view of_finder, Member... group_by) {
     detail::add_sum(builder().resource(), sum_name, of_finder, {detail::position_of<Row>(group_by)...}, system_->log);

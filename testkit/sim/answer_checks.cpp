@@ -131,10 +131,10 @@ class collection_check {
     std::ranges::copy_if(rows_, std::back_inserter(matches),
                          [&](const stored_row& r) { return std::ranges::any_of(search.arguments_of(r.row), is_match); });
     if (!finder.sum_of) return expect(target, matches);
-    if (const auto sums = sums_of(matches, finder)) expect(target, *sums);
+    if (const auto sums = sums_of(matches, finder)) expect(target, *sums, &finder);
   }
 
-  void expect(const std::string& rest, const row_list& rows) const {
+  void expect(const std::string& rest, const row_list& rows, const finder_declaration* sum = nullptr) const {
     const auto target = "/" + resource_.collection + rest;
     const auto x = api_.send("GET " + target + " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + staff_token() + "\r\n\r\n");
     const auto& answer = x->answer.value();
@@ -143,7 +143,10 @@ class collection_check {
     for (const auto& r : rows) {
       std::string text = "{";
       append_json_fields(text, r.row.type(), r.row.data(), times_);
-      all.push_back(json::parse(text + "}"));
+      auto& shown = all.emplace_back(json::parse(text + "}"));
+      for (std::size_t at = 0; sum != nullptr && at < r.row.type().fields.size(); ++at)
+        if (const std::string name(r.row.type().fields[at].name); shown.contains(name) && !is_in_sum(r.row.type(), *sum, at))
+          shown[name] = nullptr;
     }
     const auto answered = rows_in(json::parse(answer.body), resource_.collection), expected = rows_in(all, {});
     auto extra = json::array(), missing = json::array();

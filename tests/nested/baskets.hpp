@@ -133,7 +133,9 @@ inline void declare(system_builder& s) {
       .on_status<add_seat>("Extended")
       .finder("findBySeat", &basket::seats)
       .finder("findByPhone", inside(&basket::contacts, &contact::phone))
-      .finder("findByCityAndCurrency", inside(&basket::delivery, &address::city), inside(&basket::lines, &line::price, &money::currency));
+      .finder("findByCityAndCurrency", inside(&basket::delivery, &address::city), inside(&basket::lines, &line::price, &money::currency))
+      .sum_all("sum")
+      .sum_all("sumByStatus", &basket::status);
   s.view<packing_list>("basket", "packingList", "packingLists")
       .per_aggregate()
       .finder("findByName", inside(&packing_list::lines, &line::name))

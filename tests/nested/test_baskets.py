@@ -126,6 +126,19 @@ def test_csv_sorting_and_sums(start):
         (2, {"amount": 3750, "currency": "EUR"}), (1, {"amount": 1250, "currency": "KRW"})]
 
 
+def test_a_sum_shows_no_value_for_a_field_that_it_does_not_add_up(start):
+    node = start()
+    for _ in range(2):
+        create(node, **FULL)
+    [row] = node.get("/baskets/search/sum").json()
+    assert {name: value for name, value in row.items() if value is not None} == {"id": 1, "total": {"amount": 5000, "currency": "EUR"}}
+    assert (row["lines"], row["status"]) == (None, None)
+    [row] = node.get("/baskets/search/sumByStatus").json()
+    assert (row["lines"], row["status"]) == (None, node.get("/baskets/1").json()["status"])
+    [row] = csv.DictReader(io.StringIO(node.get("/baskets/search/sum", headers={"Accept": "text/csv"}).text))
+    assert set(row) == {"id", "total.amount", "total.currency"}
+
+
 def test_a_file_of_items_continues_after_rows_without_any(start):
     node = start({"http.pageSizeMax": 1, "http.pageSizeDefault": 1})
     for seats in ([], [7, 8], [], [9], []):

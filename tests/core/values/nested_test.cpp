@@ -246,7 +246,8 @@ TEST_CASE("nested: a declaration that cannot work is rejected with the fix") {
   CHECK_THROWS_WITH(build([](auto& c) { c.finder("f", &shelf::seats, inside(&shelf::lines, &line::name)); }),
                     Contains("a finder for each"));
   CHECK_THROWS_WITH(build([](auto& c) { c.finder_up_to("f", &shelf::seats); }), Contains("only finder()"));
-  CHECK_THROWS_WITH(build([](auto& c) { c.finder("f", &shelf::seats).sum("s", "f"); }), Contains("make it optional"));
+  CHECK_NOTHROW(build([](auto& c) { c.sum_all("s"); }));
+  CHECK_THROWS_WITH(build([](auto& c) { c.sum_all("s", &shelf::seats); }), Contains("cannot group by 'seats'"));
   CHECK_THROWS_WITH(build([](auto& c) { c.permits_own("guest", &shelf::seats, {"read"}); }), Contains("name a plain field"));
 }
 
