@@ -313,7 +313,7 @@ void eraser::suspend(job& j) {
 
 void eraser::resume() {
   redacting_ = nullptr;
-  shared_.references.note_change();
+  shared_.references.note_erasure();
   send_to(shared_.directory.builder.get(), build_added{});
   announce(suspension_ = nullptr);
   for (const auto& r : std::exchange(announcements_, {})) shared_.dispatcher.dispatch_all(*r);

@@ -41,7 +41,7 @@ void entity::send_asks(delivery_ptr& d, decision_ptr& so_far, lookup_results&& f
 void entity::lock_for_lookup(delivery_ptr& d, decision_ptr& so_far, lookup_results&& first_lookups, reference_data::reading::need what) {
   if (!so_far) so_far = begin_decision(*d, std::move(first_lookups));
   const auto now_us = begin_round(*so_far, open_decision::round::lookup, 1);
-  send_ask(*d, *so_far, {*what.lock_in, {what.context, 0, {}}, value::of(lock_collection{})}, now_us);
+  send_ask(*d, *so_far, {*what.lock_in, {what.context, 0, {}}, value::of(what.request)}, now_us);
   so_far->lookups.of(what.context).locked_shards |= std::uint64_t{1} << *what.lock_in;
   await_replies(d, so_far);
 }

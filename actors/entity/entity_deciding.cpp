@@ -106,6 +106,7 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bl
     return progress::done;
   }
 
+  if (declaration().is_reference_data) shared_.references->keep_up();
   lookup_results first_lookups;
   auto& lookups = so_far ? so_far->lookups : first_lookups;
   reference_data::reading references(*shared_.references, lookups, d->locks_lookups);
@@ -208,7 +209,8 @@ entity::progress entity::await_reference_data(delivery_ptr& d, decision_ptr& so_
 // The collection is read from the store, so its last change must be durable. The lock keeps further changes away meanwhile.
 entity::progress entity::reply_with_collection(delivery_ptr& d) {
   const auto last_change = shared_.transactions.last_change_of(declaration().index);
-  if (last_change < shared_.journal.durable()) return reply(*d, value::of(shared_.references->contents_of(declaration())));
+  if (last_change < shared_.journal.durable())
+    return reply(*d, value::of(shared_.references->contents_of(declaration(), *d->payload.as<lock_collection>())));
   shared_.journal.when_durable(last_change, suspend_until_called(std::move(d), nullptr));
   return progress::done;
 }

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <list>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "actors/network/shard_requests.hpp"
 #include "actors/reference/reference_message.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/codec.hpp"
+#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 
@@ -47,7 +49,7 @@ class reference_copier : public base_actor {
 
  private:
   using part = storage::reference_part;
-  using versions = std::vector<part::version_type>;
+  using versions = std::vector<storage::reference_version>;
   using goal = sync_goal;
 
   static constexpr milliseconds tick_interval{50};             // between two looks at the time limits
@@ -65,19 +67,22 @@ class reference_copier : public base_actor {
     versions has;                           // as it last reported
     std::uint64_t asked = 0, answered = 0;  // rounds
     versions offered{};                     // this shard's versions, when a question last had rows
+    std::set<shard_id> diverged{};          // as it last reported
     bool was_heard = false;                 // until then it gets no rows, because `has` is unknown
     bool is_unreadable = false;
   };
   struct waiter {
     reference_data::sync_request request;
     std::uint64_t round = 0;
-    part::version_type own;  // that the others have to store
+    storage::reference_version own;  // that the others have to store
   };
 
   void load() {
     for (shard_id shard = 0; shard < shards_; ++shard) {
       parts_.push_back(part::read(*shared_.store.read(), shard));
-      if (shard != own_) peers_.push_back({shard, versions(shards_)});
+      if (shard == own_) continue;
+      peers_.push_back({shard, versions(shards_)});
+      shared_.references.set_copy(shard, parts_.back().changes_since(0));
     }
     loaded_ms_ = shared_.time.steady_ms();
     if (!shared_.references.has_caught_up()) ++round_;
@@ -90,30 +95,40 @@ class reference_copier : public base_actor {
     auto requests = shared_.references.take_requests();  // first: the rows that are read next have their changes
     update_own_part({});
     if (std::ranges::count(requests, goal::all_shards, &reference_data::sync_request::goal) > 0) ++round_;
-    for (auto& r : requests) waiting_.push_back({std::move(r), round_, parts_[own_].version});
+    for (auto& r : requests) waiting_.push_back({std::move(r), round_, parts_[own_].version()});
     proceed();
   }
 
   // `seen` is the version that another shard has. It is higher only if this shard has lost commits, or if this leader is deposed and
   // commits no more.
-  void update_own_part(part::version_type seen) {
-    auto rows = storage::read_reference_rows(*shared_.store.read(), shared_.system);
-    const auto before = parts_[own_].version;
-    if (rows == parts_[own_].rows && seen <= before) return;
-    write(own_, part::of(std::max(seen, before).number + 1, std::move(rows)));
+  void update_own_part(storage::reference_version seen) {
+    auto rows = shared_.references.own_changes_since(own_changes_taken_);
+    own_changes_taken_ = rows.version.number;
+    const auto before = parts_[own_].version();
+    const auto changed = parts_[own_].revise(std::move(rows.entries), rows.is_whole(), seen);
+    if (!changed) return;
+    write(own_, *changed);
     ++round_;
     if (seen <= before) return;
-    for (auto& w : waiting_) w.own = parts_[own_].version;  // `seen` would pass for a confirmation
+    for (auto& w : waiting_) w.own = parts_[own_].version();  // `seen` would pass for a confirmation
   }
 
-  // Decisions may use it at once: its owner has committed it, and their records follow it in the log.
-  void write(shard_id owner, part p) {
+  // A delta fails if the copy has changes that their owner has lost. Only the whole part can undo those.
+  void update_copy(shard_id owner, storage::reference_delta delta) {
+    auto& copy = parts_[owner];
+    if (delta.version <= copy.version() || delta.since > copy.version().number) return;
+    const auto changed = copy.accept(std::move(delta));
+    if (!changed) return void(diverged_.insert(owner));
+    diverged_.erase(owner);
+    write(owner, *changed);
+    shared_.references.set_copy(owner, *changed);  // at once: its owner has committed it, and the decisions' records follow it in the log
+  }
+
+  void write(shard_id owner, const storage::reference_delta& changed) {
     append_request request;
-    request.derived.meta.emplace_back(part::key(owner), p.encode());
+    part::write(request.derived.changes, owner, changed);
     ++parts_unwritten_;
     shared_.journal.append_and_notify(std::move(request), this, part_is_durable{});
-    if (owner != own_) shared_.references.set_copy(owner, p.rows);
-    parts_[owner] = std::move(p);
   }
 
   // The barrier also confirms the leadership, so a former leader does not answer for its shard.
@@ -133,7 +148,7 @@ class reference_copier : public base_actor {
   void take_answer(response_to<reference_message>& answer) {
     if (!questions_.accept(answer)) return;
     auto& from = *std::ranges::find(peers_, answer.from, &peer::shard);
-    if (learn(from, std::move(answer.what))) from.answered = from.asked;
+    if (learn(from, std::move(answer.what)) && has_all_parts_of(from)) from.answered = from.asked;
     proceed();
   }
 
@@ -141,8 +156,10 @@ class reference_copier : public base_actor {
   bool learn(peer& from, reference_message m) {
     if (!is_readable(from, m)) return false;
     update_own_part(m.versions[own_]);
-    for (auto& [owner, rows] : m.rows)
-      if (m.versions[owner] > parts_[owner].version) write(owner, {m.versions[owner], std::move(rows)});
+    for (auto& [owner, delta] : m.changes)
+      if (owner != own_) update_copy(owner, std::move(delta));
+    if (m.diverged != from.diverged) from.offered.clear();
+    from.diverged = std::move(m.diverged);
     from.has = std::move(m.versions);
     from.was_heard = true;
     return true;
@@ -151,8 +168,12 @@ class reference_copier : public base_actor {
   // Rows of a newer version are not stored: every decision would fail on them.
   bool is_readable(peer& from, const reference_message& m) const try {
     if (m.versions.size() != shards_) throw decode_error("it is for another number of shards");
-    storage::reference_tables decoded;
-    for (const auto& [owner, rows] : m.rows) storage::add_reference_rows(decoded, rows, shared_.system);
+    for (const auto& [owner, delta] : m.changes) {
+      if (delta.version <= parts_[owner].version()) continue;
+      for (const auto& e : delta.entries)
+        if (const auto* const context = storage::reference_context(shared_.system, e.context); context != nullptr && !e.row.empty())
+          (void)storage::decode_row(*context->state, e.id, e.row);
+    }
     return true;
   } catch (const decode_error& e) {
     if (!std::exchange(from.is_unreadable, true))
@@ -162,15 +183,17 @@ class reference_copier : public base_actor {
   }
 
   reference_message message_for(const peer& to) const {
-    reference_message m;
+    reference_message m{.diverged = diverged_};
     for (shard_id owner = 0; owner < shards_; ++owner) {
-      m.versions.push_back(parts_[owner].version);
-      if (to.was_heard && to.has[owner] < parts_[owner].version) m.rows.emplace(owner, parts_[owner].rows);
+      m.versions.push_back(parts_[owner].version());
+      if (to.was_heard && owner != to.shard && to.has[owner] < parts_[owner].version())
+        m.changes.emplace(owner, parts_[owner].changes_since(to.diverged.contains(owner) ? 0 : to.has[owner].number));
     }
     return m;
   }
 
   bool lacks_part(const peer& p) const { return !std::ranges::equal(p.has, parts_, std::greater_equal(), {}, &part::version); }
+  bool has_all_parts_of(const peer& p) const { return std::ranges::equal(p.has, parts_, std::less_equal(), {}, &part::version); }
   bool is_behind(const peer& p) const { return p.answered < round_ || lacks_part(p); }
 
   void proceed() {
@@ -227,6 +250,8 @@ class reference_copier : public base_actor {
   std::map<shard_id, incoming<reference_message>> early_questions_;  // they have come before load()
   std::vector<part> parts_;  // by owner, as they were appended. Empty until load(), like the next member
   std::vector<peer> peers_;
+  std::set<shard_id> diverged_;          // owners whose changes do not continue from this shard's copy
+  std::uint64_t own_changes_taken_ = 0;  // see reference_data::own_changes_since()
   std::list<waiter> waiting_;
   std::uint64_t round_ = 0;
   std::size_t parts_unwritten_ = 0;

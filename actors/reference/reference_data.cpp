@@ -4,6 +4,7 @@
 
 #include "actors/execution/base_actor.hpp"
 #include "core/base/process/step.hpp"
+#include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/build_state.hpp"
 
@@ -25,16 +26,6 @@ rejection not_refolded(const context_declaration& context) {
 
 bool has_rows(const storage::snapshot& now, const context_declaration& c) {
   return storage::read_number(now, storage::table::meta, storage::row_count_key({false, c.id})).value_or(0) > 0;
-}
-
-void add_rows(decoded_rows& to, std::string_view rows, const system_declaration& system) {
-  storage::add_reference_rows(to.tables, rows, system);
-  for (const auto& c : system.contexts)
-    if (c.is_reference_data && storage::has_outdated_rows(c, rows)) to.outdated.insert(c.state);
-}
-
-void sort_rows(decoded_rows& all) {
-  for (auto& [state, rows] : all.tables) std::ranges::sort(rows, {}, &reference_row::id);
 }
 
 std::vector<bool> contexts_with_path_to_reference_data(const system_declaration& system) {
@@ -65,16 +56,14 @@ lookup_results::collection& lookup_results::of(std::uint16_t context) {
 reference_data::reference_data(const system_declaration& system, const runtime_settings& settings, const clock& time,
                                const storage::store& own, handle_slot& copier)
     : system_(system),
+      types_(system.catalog()),
       settings_(settings),
       time_(time),
       own_(own),
       copier_(copier),
       has_path_to_change_(contexts_with_path_to_reference_data(system)),
       has_caught_up_(settings.place.shards == 1 || std::ranges::none_of(system.contexts, &context_declaration::is_reference_data)),
-      copies_(settings.place.shards) {
-  for (shard_id owner = 0; owner < copies_.size(); ++owner)
-    if (owner != settings.place.shard) copies_[owner] = storage::reference_part::read(*own.read(), owner).rows;
-}
+      snapshot_(std::make_shared<const reference_snapshot>(system, settings.place.shards)) {}
 
 bool reference_data::is_owner(shard_id shard) const noexcept {
   return std::ranges::any_of(system_.contexts, [&](const context_declaration& c) {
@@ -82,14 +71,40 @@ bool reference_data::is_owner(shard_id shard) const noexcept {
   });
 }
 
-collection_contents reference_data::contents_of(const context_declaration& context) const {
-  const auto now = own_.read();
-  return {has_rows(*now, context), context.is_reference_data ? storage::read_reference_rows(*now, system_) : std::string()};
+// The hash identifies the rows of the asker's copy, whichever numbers the copier has given to its versions.
+collection_contents reference_data::contents_of(const context_declaration& context, const lock_collection& asked) {
+  collection_contents contents{has_rows(*own_.read(), context), settings_.place.shard};
+  if (!context.is_reference_data) return contents;
+  const lock_guard lock(mutex_);
+  refresh();  // also if it is not marked as stale: a commit counts as durable before its callbacks run
+  const auto known = std::ranges::find(own_versions_, static_cast<std::uint64_t>(asked.copy_hash), &storage::reference_version::hash);
+  contents.changes = own_part_.changes_since(known != own_versions_.end() ? known->number : 0, context.id).encode();
+  return contents;
 }
 
-void reference_data::note_change() {
-  ++generation_;
+std::shared_ptr<const void> reference_data::announce_change(storage::reference_address aggregate) {
+  const lock_guard lock(announced_mutex_);
+  auto& known = announced_[aggregate];
+  auto pending = known.lock();
+  if (!pending) known = pending = std::make_shared<const char>();
+  return pending;
+}
+
+void reference_data::note_commit() {
+  is_stale_ = true;
   send_to(copier_.get(), wake_copier{});
+}
+
+void reference_data::note_erasure() {
+  must_read_all_ = true;
+  note_commit();
+}
+
+void reference_data::keep_up() {
+  if (settings_.place.shards > 1 || !is_stale_) return;
+  try {
+    current();
+  } catch (const std::exception&) {}  // the next lookup fails with it; a change needs no other row
 }
 
 void reference_data::sync(sync_goal goal, std::function<void(const sync_result&)> done, milliseconds time_limit) {
@@ -107,30 +122,91 @@ std::vector<reference_data::sync_request> reference_data::take_requests() {
   return std::exchange(requests_, {});
 }
 
-void reference_data::set_copy(shard_id owner, std::string rows) {
+void reference_data::set_copy(shard_id owner, const storage::reference_delta& changed) {
   const lock_guard lock(mutex_);
-  copies_[owner] = std::move(rows);
-  ++generation_;
+  publish(owner, changed);
 }
 
-std::shared_ptr<const decoded_rows> reference_data::cached() {
+storage::reference_delta reference_data::own_changes_since(std::uint64_t number) {
   const lock_guard lock(mutex_);
-  if (const auto generation = generation_.load(); generation != cached_generation_) {
-    decoded_rows all;
-    add_rows(all, storage::read_reference_rows(*own_.read(), system_), system_);
-    for (const auto& rows : copies_) add_rows(all, rows, system_);
-    sort_rows(all);
-    cached_ = std::make_shared<const decoded_rows>(std::move(all));
-    cached_generation_ = generation;
+  refresh();
+  return own_part_.changes_since(number);
+}
+
+std::shared_ptr<const reference_snapshot> reference_data::current() {
+  const lock_guard lock(mutex_);
+  if (is_stale_) refresh();
+  return snapshot_;
+}
+
+void reference_data::refresh() {
+  is_stale_ = false;  // first: a commit from now on sets it again
+  try {
+    const auto changed = revise_own_part(must_read_all_.exchange(false));
+    if (!changed) return;
+    publish(settings_.place.shard, *changed);
+    own_versions_.push_front(changed->version);
+    if (own_versions_.size() > remembered_versions_max) own_versions_.pop_back();
+  } catch (...) {
+    must_read_all_ = true;  // the announcements are gone
+    is_stale_ = true;
+    throw;
   }
-  return cached_;
 }
 
-const decoded_rows& reference_data::reading::snapshot() {
+// Each change in the store's snapshot was announced before that snapshot was taken. So the part gets all changes of a transaction, or none.
+// An announcement is dropped once it has expired before a snapshot, because its step is then in that snapshot, or will never commit.
+std::optional<storage::reference_delta> reference_data::revise_own_part(bool reads_all) {
+  std::unique_ptr<storage::snapshot> now;
+  std::vector<storage::reference_address> wanted;
+  {
+    const lock_guard lock(announced_mutex_);
+    if (!reads_all && announced_.empty()) return std::nullopt;
+    std::vector<storage::reference_address> expired;
+    for (const auto& [aggregate, pending] : announced_) {
+      wanted.push_back(aggregate);
+      if (pending.expired()) expired.push_back(aggregate);
+    }
+    now = own_.read();
+    for (const auto& aggregate : expired) announced_.erase(aggregate);
+  }
+  const auto end = storage::next_sequence(*now);
+  if (std::exchange(read_until_, end) == end && !reads_all) return std::nullopt;
+  return own_part_.revise(
+      reads_all ? storage::read_reference_rows(*now, system_, types_) : storage::read_reference_rows(*now, system_, types_, wanted),
+      reads_all);
+}
+
+void reference_data::publish(shard_id owner, const storage::reference_delta& changed) {
+  auto next = std::make_shared<reference_snapshot>(*snapshot_);
+  next->apply(owner, changed);
+  snapshot_ = std::move(next);
+}
+
+const reference_snapshot& reference_data::reading::snapshot() {
   if (!needs_ && !results_.snapshot && !all_.has_caught_up()) needs_ = need{};  // first: the copier may catch up meanwhile
   auto& rows = needs_ && !results_.snapshot ? provisional_ : results_.snapshot;
-  if (!rows) rows = all_.cached();
+  if (!rows) rows = all_.current();
   return *rows;
+}
+
+// All shards of the collection are locked. The result is current only for this context.
+const reference_snapshot& reference_data::reading::locked_rows(const context_declaration& context) {
+  auto& locked = results_.of(context.index);
+  if (!locked.current) {
+    auto rows = *locked.copy;
+    for (const auto& reply : locked.replies)
+      rows.apply(static_cast<shard_id>(reply.shard), storage::reference_delta::decode(reply.changes));
+    locked.current = std::move(rows);
+  }
+  return *locked.current;
+}
+
+void reference_data::reading::require_lock(const context_declaration& context, shard_id shard) {
+  if (needs_) return;
+  auto& copy = results_.of(context.index).copy;
+  if (context.is_reference_data && !copy) copy = all_.current();
+  needs_ = {context.index, shard, {copy ? static_cast<std::int64_t>(copy->hash_of(shard)) : 0}};
 }
 
 // The shards are locked in ascending order, so two lookups of one collection cannot deadlock.
@@ -139,29 +215,38 @@ bool reference_data::reading::locks_all_shards(const context_declaration& contex
   const auto owners = context.microservice.shards(all_.settings_.place.shards);
   for (auto shard = owners.first; shard < owners.end(); ++shard)
     if ((locked >> shard & 1U) == 0) {
-      if (!needs_) needs_ = {context.index, shard};
+      require_lock(context, shard);
       return false;
     }
   return true;
 }
 
-std::span<const reference_row> reference_data::reading::rows_of(const record_type& state) {
-  const process::engine_call from_step;
+const reference_snapshot::collection& reference_data::reading::collection_of(const context_declaration& context) {
   was_used_ = true;
-  const auto& context = context_with(all_.system_, state);
   if (!context.is_reference_data)
-    throw std::logic_error("a rule reads all of '" + std::string(state.name) + "'; say so in its declaration: .is_reference_data()");
-  auto* const locked = locks_rows_ && locks_all_shards(context) ? &results_.of(context.index) : nullptr;
-  if (locked != nullptr && !locked->decoded) {
-    decoded_rows all;
-    add_rows(all, locked->rows, all_.system_);
-    sort_rows(all);
-    locked->decoded = std::move(all);
-  }
-  const auto& all = locked != nullptr ? *locked->decoded : snapshot();
-  if (all.outdated.contains(&state)) failure_ = not_refolded(context);
-  const auto found = all.tables.find(&state);
-  return found == all.tables.end() ? std::span<const reference_row>() : found->second;
+    throw std::logic_error("a rule looks up the rows of '" + context.name + "'; say so in its declaration: .is_reference_data()");
+  const auto& rows = (locks_rows_ && locks_all_shards(context) ? locked_rows(context) : snapshot()).of(context);
+  rows.require_readable();
+  if (rows.has_outdated_rows()) failure_ = not_refolded(context);
+  return rows;
+}
+
+reference_rows reference_data::reading::rows_of(const record_type& state) {
+  const process::engine_call from_step;
+  return collection_of(context_with(all_.system_, state)).rows();
+}
+
+const reference_row* reference_data::reading::row_with_id(const record_type& state, std::uint64_t id) {
+  const process::engine_call from_step;
+  return collection_of(context_with(all_.system_, state)).with_id(id);
+}
+
+const reference_row* reference_data::reading::row_with_key(const record_type& state, std::string_view key) {
+  const process::engine_call from_step;
+  const auto& context = context_with(all_.system_, state);
+  if (!context.key_of)
+    throw std::logic_error("a rule looks up '" + context.name + "' by a key, but it has none; use its number, or declare .keyed_by()");
+  return collection_of(context).with_key(key);
 }
 
 std::string reference_data::reading::random_token() {
@@ -179,7 +264,7 @@ bool reference_data::reading::has_any(const record_type& state) {
   const auto& known = results_.of(context.index);
   if (known.has_rows) return true;
   if (const auto here = all_.settings_.place.shard; (known.locked_shards >> here & 1U) == 0 && has_rows(*all_.own_.read(), context)) {
-    if (context.archived && !needs_) needs_ = {context.index, here};
+    if (context.archived) require_lock(context, here);
     return true;
   }
   locks_all_shards(context);

@@ -9,8 +9,8 @@ std::string reference_message::encode() const {
   for (shard_id owner = 0; owner < versions.size(); ++owner) {
     out.varint(versions[owner].number);
     out.fixed64(versions[owner].hash);
-    out.byte(rows.contains(owner));
-    if (rows.contains(owner)) out.bytes(rows.at(owner));
+    out.byte(diverged.contains(owner));
+    out.bytes(changes.contains(owner) ? changes.at(owner).encode() : std::string());
   }
   return out.str();
 }
@@ -20,7 +20,8 @@ reference_message reference_message::decode(std::string_view bytes) {
   reference_message m;
   for (shard_id owner = 0; !in.done(); ++owner) {
     m.versions.push_back({in.varint(), in.fixed64()});
-    if (in.byte() != 0) m.rows.emplace(owner, in.bytes());
+    if (in.byte() != 0) m.diverged.insert(owner);
+    if (const auto delta = in.bytes(); !delta.empty()) m.changes.emplace(owner, storage::reference_delta::decode(delta));
   }
   return m;
 }

@@ -2,12 +2,13 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "actors/network/requests/message_kind.hpp"
-#include "storage/tables/reference_part.hpp"
+#include "storage/tables/reference_delta.hpp"
 
 namespace crema::actors {
 
@@ -15,8 +16,9 @@ struct reference_message {
   static constexpr auto kind = message_kind::exchange_references;
   using response = reference_message;
 
-  std::vector<storage::reference_part::version_type> versions = {};  ///< by owner: what is durable in the sender's shard
-  std::map<shard_id, std::string> rows = {};                         ///< by owner: of those versions, if the receiver lacks them
+  std::vector<storage::reference_version> versions = {};      ///< by owner: what is durable in the sender's shard
+  std::map<shard_id, storage::reference_delta> changes = {};  ///< by owner: up to those versions, if the receiver lacks them
+  std::set<shard_id> diverged = {};                           ///< owners of whose parts the sender needs all rows
 
   std::string encode() const;
   /// Throws decode_error.

@@ -230,6 +230,7 @@ bool transaction_manager::bring_up_to_date(chain& c, unique_lock& held, bool is_
 transaction_manager::commit_result transaction_manager::append(std::span<const placed_step> steps, timestamp at) {
   std::vector<append_request*> requests;
   requests.reserve(steps.size());
+  std::vector<std::shared_ptr<const void>> announced;
   for (const auto& [lock, step] : steps) {
     auto& request = *requests.emplace_back(&step->request);
     auto& r = *request.record;
@@ -243,9 +244,11 @@ transaction_manager::commit_result transaction_manager::append(std::span<const p
     request.derived.row.header.created = step->after.created;
     request.derived.pinned = lock;
     shared_.contexts[r.subject.context].recorded.add(r.subject.id);  // first: its next activation looks for its row
-    if (auto& first = requests.front()->on_durable; shared_.system.contexts[r.subject.context].is_reference_data && !r.events.empty())
-      first.insert(first.begin(), [all = shared_.references] { all->note_change(); });
+    if (shared_.system.contexts[r.subject.context].is_reference_data && !r.events.empty())
+      announced.push_back(shared_.references->announce_change({r.subject.context, r.subject.id}));
   }
+  if (auto& first = requests.front()->on_durable; !announced.empty())
+    first.insert(first.begin(), [all = shared_.references, until_durable = std::move(announced)] { all->note_commit(); });
   if (!shared_.open_items.append_steps(requests, shared_.dispatcher.timer_names())) return {};
 
   for (const auto& [lock, step] : steps) {

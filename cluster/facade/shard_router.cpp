@@ -333,14 +333,18 @@ std::int64_t shard_router::lag_ms() const noexcept {
 // The newest copy that an available shard has of a missing shard's rows (ADR 105). Only reference data have copies.
 std::vector<stored_row> shard_router::copied_rows(collection_ref from, std::size_t owner, shard_mask missing) const {
   if (from.view || !system().contexts[from.index].is_reference_data) return {};
-  std::optional<storage::reference_part> newest;
+  const auto of = static_cast<shard_id>(owner);
+  const storage::store* newest = nullptr;
+  std::uint64_t highest = 0;
   for (shard_id shard = 0; shard < count(); ++shard) {
     if (missing[shard]) continue;
-    auto copy = storage::reference_part::read(*parts_.shard_map->state_of(shard).read(), static_cast<shard_id>(owner));
-    if (!newest || copy.version > newest->version) newest = std::move(copy);
+    const auto& state = parts_.shard_map->state_of(shard);
+    const auto number = storage::reference_part::read_version_number(*state.read(), of);
+    if (newest == nullptr || number > highest) newest = &state;
+    highest = std::max(highest, number);
   }
-  if (!newest) throw query_rejected(naming(missing, has_no_leader()));
-  return storage::reference_rows_of(system().contexts[from.index], newest->rows);
+  if (newest == nullptr) throw query_rejected(naming(missing, has_no_leader()));
+  return storage::reference_part::read_rows(*newest->read(), of, system().contexts[from.index]);
 }
 
 result<page> shard_router::merged(collection_ref from, const finder_declaration* finder, const std::vector<scalar>& arguments,

@@ -12,15 +12,20 @@ namespace crema {
 /// Locks a context's collection in one shard, for a lookup. It goes to the aggregate 0, which never exists.
 struct lock_collection {
   static constexpr std::string_view type_name = "crema.lock_collection";
-  static field_list fields() { return {}; }
+  std::int64_t copy_hash = 0;  ///< only for reference data: of the asker's copy of that shard's rows (storage::reference_version)
+  static field_list fields() { return {field<&lock_collection::copy_hash>("copyHash")}; }
 };
 
 /// The reply to lock_collection: the committed contents of the collection in that shard.
 struct collection_contents {
   static constexpr std::string_view type_name = "crema.collection_contents";
   bool has_rows = false;
-  std::string rows;  ///< only of reference data, as storage::read_reference_rows() encodes them
-  static field_list fields() { return {field<&collection_contents::has_rows>("hasRows"), field<&collection_contents::rows>("rows")}; }
+  std::int64_t shard = 0;
+  std::string changes{};  ///< only of reference data: an encoded storage::reference_delta that makes the asker's copy current
+  static field_list fields() {
+    return {field<&collection_contents::has_rows>("hasRows"), field<&collection_contents::shard>("shard"),
+            field<&collection_contents::changes>("changes")};
+  }
 };
 
 /// Asks a participant's shard whether it still holds the shared locks that it has granted to the transaction.

@@ -39,6 +39,7 @@
 
 #include <crema/principal.hpp>
 #include <crema/record.hpp>
+#include <crema/reference_rows.hpp>
 #include <crema/result.hpp>
 
 namespace crema {
@@ -47,17 +48,13 @@ namespace crema {
 using setting_value = std::variant<bool, std::int64_t, std::string>;
 using system_settings = std::map<std::string, setting_value, std::less<>>;
 
-/// A row and its number, such as an aggregate of a context that is declared as reference data.
-struct reference_row {
-  std::uint64_t id = 0;
-  value state;
-};
-
-/// The lookups available to a decision. rows_of() and has_any() give the same results in all rounds of the decision.
+/// The lookups available to a decision. All but random_token() give the same results in all rounds of the decision.
 class lookups {
  public:
   virtual ~lookups() = default;
-  virtual std::span<const reference_row> rows_of(const record_type& state) = 0;
+  virtual reference_rows rows_of(const record_type& state) = 0;
+  virtual const reference_row* row_with_id(const record_type& state, std::uint64_t id) = 0;       ///< null: there is none
+  virtual const reference_row* row_with_key(const record_type& state, std::string_view key) = 0;  ///< null: there is none
   virtual bool has_any(const record_type& state) = 0;
   virtual std::string random_token() = 0;
 };
@@ -77,8 +74,21 @@ struct given {
   /// command arrived, unless the acknowledgement listed this shard as pending (ADR 105). All rounds of a decision see the same rows. If the
   /// transaction also changes reference data, the rows are current, and locked until it ends (docs/transactions.md#lookups).
   template <record State>
-  std::span<const reference_row> all() const {
+  reference_rows all() const {
     return look_up->rows_of(type_of<State>());
+  }
+  /// Returns the aggregate of all() that has this number, or null if there is none. It reads no other row. The result is valid until the
+  /// rule returns.
+  template <record State, std::integral Number>
+  const State* find(Number aggregate) const {
+    const auto* const row = look_up->row_with_id(type_of<State>(), static_cast<std::uint64_t>(aggregate));
+    return row != nullptr ? row->state.template as<State>() : nullptr;
+  }
+  /// The same by key, for a context that is declared with keyed_by().
+  template <record State>
+  const State* find(std::string_view key) const {
+    const auto* const row = look_up->row_with_key(type_of<State>(), key);
+    return row != nullptr ? row->state.template as<State>() : nullptr;
   }
   /// Whether an aggregate of this type exists, in any context. Sees every aggregate that was acknowledged before this command arrived. A
   /// negative result locks the collection in all its shards, so it stays true until the transaction ends, and the command fails while one

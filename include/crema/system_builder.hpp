@@ -327,7 +327,7 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     detail::add_types(self().overlapping, {&type_of<Command>()...});
     return *this;
   }
-  /// Lets deciders in any shard read all of these aggregates without a message (given::all). Use it for small data that rarely changes.
+  /// Lets deciders in any shard read these aggregates without a message (given::find, given::all). Each shard keeps them in memory.
   context_builder& is_reference_data() {
     self().is_reference_data = true;
     return *this;

@@ -2,112 +2,166 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
+
 #include "core/encoding/codec.hpp"
 #include "storage/layout/layout.hpp"
-#include "storage/states/refold.hpp"
-#include "storage/tables/build_state.hpp"
+#include "storage/write_set.hpp"
 
 namespace crema::storage {
 
 namespace {
 
-// Reference data are small, so decisions need not wait for their refold. A row that cannot be folded stays outdated.
-std::map<std::uint64_t, std::string> current_rows(const snapshot& now, const system_declaration& system, const context_declaration& c) {
-  std::map<std::uint64_t, std::string> rows;
-  const auto prefix = collection_prefix(c.resource->id);
-  const auto at = now.open(table::state);
-  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next())
-    rows.emplace(tail_number(at->key()), at->value());
-  if (!is_refolding(now, c)) return rows;
-  const auto types = system.catalog();
-  refold again(c, types);
-  refold::scan outdated{.only_outdated = true};
-  again.add_next(now, outdated, std::numeric_limits<std::uint64_t>::max());
-  again.advance(now);
-  for (const auto& a : again.aggregates()) {
-    if (a.error.empty() && again.is_archived(a))
-      rows.erase(a.id());
-    else
-      rows[a.id()] = a.error.empty() ? again.row_of(a) : a.stored;
-  }
-  return rows;
+constexpr std::string_view reference_prefix = "reference/";
+
+std::string part_key(shard_id owner) { return std::string(reference_prefix) + std::to_string(owner); }
+std::string part_rows_prefix(shard_id owner) { return part_key(owner) + '/'; }
+
+// An empty row counts as 0, so the sum does not depend on which removed rows a copy remembers.
+std::uint64_t reference_hash(stored_id context, std::uint64_t id, std::string_view key, std::string_view row) {
+  if (row.empty()) return 0;
+  const auto of_key = XXH3_64bits_withSeed(key.data(), key.size(), id);
+  return XXH3_64bits_withSeed(row.data(), row.size(), of_key + to_number(context));
 }
 
+// `within`: what the keys of the wanted rows begin with in the table `state`.
 template <class Visit>
-void for_each_reference_row(const context_declaration& context, std::string_view rows, Visit visit) {
-  for (wire::reader in(rows); !in.done();) {
-    const auto of = static_cast<stored_id>(in.varint());
-    const auto id = in.varint();
-    const auto row = in.bytes();
-    if (of == context.id) visit(id, row);
+void visit_copied_rows(const snapshot& now, shard_id owner, std::string_view within, Visit visit) {
+  const auto of_part = part_rows_prefix(owner), prefix = of_part + std::string(within);
+  const auto at = now.open(table::meta);
+  for (bool there = at->seek(prefix); there && at->key().starts_with(prefix); there = at->next()) {
+    const auto name = at->key().substr(of_part.size());
+    wire::reader in(at->value());
+    visit(reference_delta::entry{collection_of_row(name), tail_number(name), in.varint(), std::string(in.bytes()), std::string(in.rest())});
   }
 }
 
 }  // namespace
 
-reference_part reference_part::of(std::uint64_t number, std::string rows) {
-  const auto hash = XXH3_64bits(rows.data(), rows.size());
-  return {{number, hash}, std::move(rows)};
-}
-
 reference_part reference_part::read(const snapshot& now, shard_id owner) {
-  const auto bytes = now.get(table::meta, key(owner));
-  if (!bytes) return {};
-  wire::reader in(*bytes);
-  const auto number = in.varint();
-  return of(number, std::string(in.rest()));
+  reference_part part;
+  visit_copied_rows(now, owner, {}, [&](reference_delta::entry e) { part.put(std::move(e)); });
+  part.version_.number = read_version_number(now, owner);
+  return part;
 }
 
-std::string reference_part::key(shard_id owner) { return "reference/" + std::to_string(owner); }
-
-std::string reference_part::encode() const {
-  std::string out;
-  wire::put_varint(out, version.number);
-  return out + rows;
+std::uint64_t reference_part::read_version_number(const snapshot& now, shard_id owner) {
+  const auto bytes = now.get(table::meta, part_key(owner));
+  return bytes ? wire::reader(*bytes).varint() : 0;
 }
 
-std::string read_reference_rows(const snapshot& now, const system_declaration& system) {
-  std::string out;
-  for (const auto& c : system.contexts) {
-    if (!c.is_reference_data) continue;
-    for (const auto& [id, row] : current_rows(now, system, c)) {
-      wire::put_varint(out, to_number(c.id));
-      wire::put_varint(out, id);
-      wire::put_bytes(out, row);
-    }
-  }
-  return out;
-}
-
-std::vector<stored_row> reference_rows_of(const context_declaration& context, std::string_view rows) {
+std::vector<stored_row> reference_part::read_rows(const snapshot& now, shard_id owner, const context_declaration& context) {
   std::vector<stored_row> all;
-  for_each_reference_row(context, rows,
-                         [&](std::uint64_t id, std::string_view row) { all.push_back(decode_row(*context.state, id, row)); });
+  visit_copied_rows(now, owner, collection_prefix({false, context.id}), [&](const reference_delta::entry& e) {
+    if (!e.row.empty()) all.push_back(decode_row(*context.state, e.id, e.row));
+  });
   return all;
 }
 
-bool has_outdated_rows(const context_declaration& context, std::string_view rows) {
-  bool found = false;
-  for_each_reference_row(context, rows, [&](std::uint64_t, std::string_view row) { found = found || is_outdated(context, row); });
-  return found;
+void reference_part::write(wire::writer& changes, shard_id owner, const reference_delta& changed) {
+  wire::writer bytes;
+  bytes.varint(changed.version.number);
+  append_change(changes, {table::meta, part_key(owner), bytes.view()});
+  const auto prefix = part_rows_prefix(owner);
+  for (const auto& e : changed.entries) {
+    bytes.clear();
+    bytes.varint(e.changed_in);
+    bytes.bytes(e.key);
+    bytes.raw(e.row);
+    append_change(changes, {table::meta, prefix + row_key({false, e.context}, e.id), bytes.view()});
+  }
 }
 
-void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system) {
-  for (const auto& c : system.contexts)
-    if (c.is_reference_data)
-      for (auto& stored : reference_rows_of(c, rows)) to[c.state].push_back({stored.id, std::move(stored.row)});
+reference_delta reference_part::changes_since(std::uint64_t number, std::optional<stored_id> only) const {
+  reference_delta delta{number, version_};
+  for (auto at = by_version_.lower_bound({number + 1, {}}); at != by_version_.end(); ++at) {
+    const auto& [context, id] = at->second;
+    if (only && context != *only) continue;
+    const auto& c = rows_.at(at->second);
+    delta.entries.push_back({context, id, c.changed_in, c.key, c.row});
+  }
+  return delta;
+}
+
+std::optional<reference_delta> reference_part::revise(std::vector<reference_delta::entry> rows, bool is_whole, reference_version seen) {
+  const auto number = std::max(seen, version_).number + 1;
+  if (is_whole) add_removals(rows, number);
+  std::erase_if(rows, [this](const reference_delta::entry& e) {
+    const auto& known = content_of(e);
+    return known.row == e.row && known.key == e.key;
+  });
+  if (rows.empty() && seen <= version_) return std::nullopt;
+  for (auto& e : rows) e.changed_in = number;
+  return advance(std::move(rows), number);
+}
+
+// The rows keep their owner's numbers. With this copy's own numbers, a row that two shards pass on would look changed in every exchange.
+std::optional<reference_delta> reference_part::accept(reference_delta delta) {
+  if (delta.is_whole()) add_removals(delta.entries, delta.version.number);
+  std::erase_if(delta.entries, [this](const reference_delta::entry& e) {
+    const auto& known = content_of(e);
+    return known.changed_in == e.changed_in && known.row == e.row && known.key == e.key;
+  });
+  if (hash_after(delta.entries) != delta.version.hash) return std::nullopt;
+  return advance(std::move(delta.entries), delta.version.number);
+}
+
+const reference_part::content& reference_part::content_of(const reference_delta::entry& e) const {
+  static const content none;
+  const auto found = rows_.find({e.context, e.id});
+  return found != rows_.end() ? found->second : none;
+}
+
+// Adds an empty row for each row of the part that `all_rows` lacks.
+void reference_part::add_removals(std::vector<reference_delta::entry>& all_rows, std::uint64_t number) const {
+  std::vector<row_name> named;
+  named.reserve(all_rows.size());
+  for (const auto& e : all_rows) named.emplace_back(e.context, e.id);
+  std::ranges::sort(named);
+  for (const auto& [name, c] : rows_)
+    if (!c.row.empty() && !std::ranges::binary_search(named, name)) all_rows.push_back({name.first, name.second, number});
+}
+
+std::uint64_t reference_part::hash_after(const std::vector<reference_delta::entry>& changed) const {
+  auto hash = version_.hash;
+  for (const auto& e : changed) {
+    const auto& known = content_of(e);
+    hash += reference_hash(e.context, e.id, e.key, e.row) - reference_hash(e.context, e.id, known.key, known.row);
+  }
+  return hash;
+}
+
+reference_delta reference_part::advance(std::vector<reference_delta::entry> changed, std::uint64_t number) {
+  for (const auto& e : changed) put(e);
+  const auto before = std::exchange(version_.number, number);
+  return {before, version_, std::move(changed)};
+}
+
+void reference_part::put(reference_delta::entry e) {
+  const row_name name{e.context, e.id};
+  auto& c = rows_[name];
+  version_.hash += reference_hash(e.context, e.id, e.key, e.row) - reference_hash(e.context, e.id, c.key, c.row);
+  by_version_.erase({c.changed_in, name});
+  by_version_.emplace(e.changed_in, name);
+  c = {e.changed_in, std::move(e.key), std::move(e.row)};
 }
 
 void copy_reference_parts(std::span<store* const> shards, const system_declaration& system) {
-  std::map<shard_id, std::string> parts;
+  const auto types = system.catalog();
+  wire::writer parts;
   for (shard_id owner = 0; owner < shards.size(); ++owner)
-    if (auto rows = read_reference_rows(*shards[owner]->read(), system); !rows.empty())
-      parts[owner] = reference_part::of(1, std::move(rows)).encode();
-  if (parts.empty()) return;
+    if (const auto rows = reference_part().revise(read_reference_rows(*shards[owner]->read(), system, types), true))
+      reference_part::write(parts, owner, *rows);
   for (auto* const s : shards) {
     const auto tx = s->write();
-    for (const auto& [owner, part] : parts) tx->put(table::meta, reference_part::key(owner), part);
-    tx->commit();
+    bool has_changes = !parts.empty();
+    const auto at = tx->open(table::meta);
+    for (bool there = at->seek(reference_prefix); there && at->key().starts_with(reference_prefix); there = at->next()) {
+      tx->erase(table::meta, std::string(at->key()));
+      has_changes = true;
+    }
+    visit_changes(parts.view(), [&](const change& c) { apply_change(*tx, c); });
+    if (has_changes) tx->commit();
   }
 }
 

@@ -1,49 +1,69 @@
 // The rows of reference data that live in one shard. Every shard stores the part of every shard, also its own (ADR 105).
-// Format: docs/formats/tables.md. FROZEN.
+//
+// Each row carries the number of the version that has last changed it, and a removed row stays as an empty one. So any holder of a part can
+// name the changes since any older version, in time proportional to those changes (ADR 167).
+//
+// Not thread-safe. Format: docs/formats/tables.md. FROZEN.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <crema/declaration.hpp>
+#include "core/encoding/wire.hpp"
 #include "core/queries/stored.hpp"
 #include "storage/store.hpp"
+#include "storage/tables/reference_delta.hpp"
 
 namespace crema::storage {
 
-/// By the state of their context.
-using reference_tables = std::map<const record_type*, std::vector<reference_row>>;
+class reference_part {
+ public:
+  /// The copy of the part of `owner`. Throws storage_error or decode_error, like the next two.
+  static reference_part read(const snapshot& now, shard_id owner);
+  /// Only the number of its version.
+  static std::uint64_t read_version_number(const snapshot& now, shard_id owner);
+  /// Only the rows of one context.
+  static std::vector<stored_row> read_rows(const snapshot& now, shard_id owner, const context_declaration& context);
+  /// Adds the writes that store a result of revise() or accept() to a write set.
+  static void write(wire::writer& changes, shard_id owner, const reference_delta& changed);
 
-struct reference_part {
-  /// The higher one replaces the lower one. A shard that has lost commits may use a number twice; then the hashes differ.
-  struct version_type {
-    std::uint64_t number = 0, hash = 0;
-    friend auto operator<=>(const version_type&, const version_type&) = default;
+  const reference_version& version() const noexcept { return version_; }
+  /// With `only`, the rows of other contexts are left out.
+  reference_delta changes_since(std::uint64_t number, std::optional<stored_id> only = {}) const;
+
+  /// For the owner: makes a new version if `rows` differ from the part, or if `seen` is higher than the part's version. `is_whole`: there
+  /// are no other rows. Returns what has changed, or nothing if there is no new version.
+  std::optional<reference_delta> revise(std::vector<reference_delta::entry> rows, bool is_whole, reference_version seen = {});
+  /// For a copy: advances to the delta's version, and returns what has changed. Returns nothing, and changes nothing, if the result would
+  /// not have the hash of that version: the delta then continues from other rows than these.
+  std::optional<reference_delta> accept(reference_delta delta);
+
+ private:
+  using row_name = std::pair<stored_id, std::uint64_t>;
+  struct content {
+    std::uint64_t changed_in = 0;
+    std::string key, row;
   };
 
-  version_type version;  ///< zero: the shard has never had a row
-  std::string rows;      ///< as read_reference_rows() returns them
+  const content& content_of(const reference_delta::entry& e) const;
+  void add_removals(std::vector<reference_delta::entry>& all_rows, std::uint64_t number) const;
+  std::uint64_t hash_after(const std::vector<reference_delta::entry>& changed) const;
+  reference_delta advance(std::vector<reference_delta::entry> changed, std::uint64_t number);
+  void put(reference_delta::entry e);
 
-  static reference_part of(std::uint64_t number, std::string rows);
-  static reference_part read(const snapshot& now, shard_id owner);
-  /// In the table `meta`.
-  static std::string key(shard_id owner);
-  std::string encode() const;
+  reference_version version_;
+  std::map<row_name, content> rows_;
+  std::set<std::pair<std::uint64_t, row_name>> by_version_;
 };
 
-/// Encodes the reference rows that this shard owns. Empty if there are none.
-std::string read_reference_rows(const snapshot& now, const system_declaration& system);
-/// Skips contexts that `system` does not declare as reference data. Throws decode_error.
-void add_reference_rows(reference_tables& to, std::string_view rows, const system_declaration& system);
-/// Those of one context. Throws decode_error.
-std::vector<stored_row> reference_rows_of(const context_declaration& context, std::string_view rows);
-/// Whether another version of the context has produced one of them.
-bool has_outdated_rows(const context_declaration& context, std::string_view rows);
-/// For a restore: gives each shard the parts of all.
+/// For a restore: replaces the copies in each shard by the rows that the shards own.
 void copy_reference_parts(std::span<store* const> shards, const system_declaration& system);
 
 }  // namespace crema::storage

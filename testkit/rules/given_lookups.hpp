@@ -2,8 +2,8 @@
 #pragma once
 
 #include <map>
-#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <crema/decider.hpp>
@@ -12,10 +12,18 @@
 namespace crema::testing {
 
 struct given_lookups final : lookups {
-  std::map<const record_type*, std::vector<reference_row>> rows;
+  std::map<const record_type*, std::vector<reference_row>> rows;  ///< numbered from 1
+  std::map<std::pair<const record_type*, std::string>, std::uint64_t> ids_by_key;
   std::uint64_t tokens = 0;  ///< given so far
 
-  std::span<const reference_row> rows_of(const record_type& state) override { return rows[&state]; }
+  reference_rows rows_of(const record_type& state) override { return reference_rows(rows[&state]); }
+  const reference_row* row_with_id(const record_type& state, std::uint64_t id) override {
+    const auto& all = rows[&state];
+    return id > 0 && id <= all.size() ? &all[id - 1] : nullptr;
+  }
+  const reference_row* row_with_key(const record_type& state, std::string_view key) override {
+    return row_with_id(state, ids_by_key[{&state, std::string(key)}]);
+  }
   std::string random_token() override { return testing::random_token(++tokens); }
   bool has_any(const record_type& state) override { return !rows[&state].empty(); }
 };

@@ -174,9 +174,10 @@ detail::decision_inputs::~decision_inputs() = default;
 decision detail::decision_inputs::run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state,
                                       const void* command) const {
   given_lookups known;
-  for (const auto& other : references) {
+  for (const auto& [other, key] : references) {
     auto& of_type = known.rows[&other.type()];
     of_type.push_back({of_type.size() + 1, other});
+    if (!key.empty()) known.ids_by_key[{&other.type(), key}] = of_type.size();
   }
   given g;
   g.now = now;

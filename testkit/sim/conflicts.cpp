@@ -97,7 +97,7 @@ class lookup_order {
   lookup_order(const committed_history& history, const system_declaration& system, const std::vector<decision_rounds>& rounds,
                precedence_graph& graph)
       : history_(history), system_(system), graph_(graph), locks_reference_data_(rounds.size()) {
-    const auto reads_rows = [](const logged_decision* d) { return !d->looked_up.rows.empty(); };
+    const auto reads_rows = [](const logged_decision* d) { return !d->looked_up.rows.empty() || !d->looked_up.single_rows.empty(); };
     const auto changes_rows = [&](const committed_step* s) {
       return system.contexts[s->record.subject.context].is_reference_data && !s->record.events.empty();
     };
@@ -120,6 +120,10 @@ class lookup_order {
         const auto row = std::ranges::find(rows->second, at->first.second, &reference_row::id);
         add_row(reader, d, context.index, at->second, row == rows->second.end() ? value() : row->state);
       }
+      for (const auto& [name, row] : d.looked_up.single_rows)
+        if (const auto at = all.find({context.index, row.id});
+            name.first == context.state && locks_reference_data_[reader] && at != all.end())
+          add_row(reader, d, context.index, at->second, row.state);
     }
   }
 

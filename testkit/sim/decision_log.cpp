@@ -13,10 +13,20 @@ namespace {
 class logging_lookups final : public lookups {
  public:
   explicit logging_lookups(lookups& real) : real_(real) {}
-  std::span<const reference_row> rows_of(const record_type& state) override {
+  reference_rows rows_of(const record_type& state) override {
     const auto rows = real_.rows_of(state);
     results.rows[&state].assign(rows.begin(), rows.end());
     return rows;
+  }
+  const reference_row* row_with_id(const record_type& state, std::uint64_t id) override {
+    const auto* const row = real_.row_with_id(state, id);
+    results.single_rows[{&state, id}] = row != nullptr ? *row : reference_row{id, {}};
+    return row;
+  }
+  const reference_row* row_with_key(const record_type& state, std::string_view key) override {
+    const auto* const row = real_.row_with_key(state, key);
+    results.single_rows[{&state, std::string(key)}] = row != nullptr ? *row : reference_row{};
+    return row;
   }
   bool has_any(const record_type& state) override { return results.has_any[&state] = real_.has_any(state); }
   std::string random_token() override { return results.tokens.emplace_back(real_.random_token()); }
@@ -30,11 +40,20 @@ class logging_lookups final : public lookups {
 class logged_lookups final : public lookups {
  public:
   explicit logged_lookups(logged_decision::lookup_results results) : results_(std::move(results)) {}
-  std::span<const reference_row> rows_of(const record_type& state) override { return results_.rows[&state]; }
+  reference_rows rows_of(const record_type& state) override { return reference_rows(results_.rows[&state]); }
+  const reference_row* row_with_id(const record_type& state, std::uint64_t id) override { return row_named({&state, id}); }
+  const reference_row* row_with_key(const record_type& state, std::string_view key) override {
+    return row_named({&state, std::string(key)});
+  }
   bool has_any(const record_type& state) override { return results_.has_any[&state]; }
   std::string random_token() override { return used_ < results_.tokens.size() ? results_.tokens[used_++] : std::string(); }
 
  private:
+  const reference_row* row_named(const logged_decision::row_name& name) {
+    const auto& row = results_.single_rows[name];
+    return row.state ? &row : nullptr;
+  }
+
   logged_decision::lookup_results results_;
   std::size_t used_ = 0;
 };

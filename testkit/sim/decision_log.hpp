@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include <crema/declaration.hpp>
@@ -13,12 +15,15 @@
 namespace crema::sim {
 
 struct logged_decision {
+  /// The argument of `g.find`: a state, and a number or a key.
+  using row_name = std::pair<const record_type*, std::variant<std::uint64_t, std::string>>;
   struct lookup_results {
     std::map<const record_type*, std::vector<reference_row>> rows;
+    std::map<row_name, reference_row> single_rows;  ///< without a state if none was found; then by key also without a number
     std::map<const record_type*, bool> has_any;
     std::vector<std::string> tokens;
 
-    bool empty() const noexcept { return rows.empty() && has_any.empty() && tokens.empty(); }
+    bool empty() const noexcept { return rows.empty() && single_rows.empty() && has_any.empty() && tokens.empty(); }
   };
 
   std::uint16_t context = 0;

@@ -243,6 +243,7 @@ class serial_replay {
   void check_stable_lookups(const decision_rounds& rounds) const {
     const auto is_same_row = [](const reference_row& a, const reference_row& b) { return a.id == b.id && testing::same(a.state, b.state); };
     std::map<const record_type*, const std::vector<reference_row>*> first_rows;
+    std::map<logged_decision::row_name, reference_row> first_single_rows;
     std::map<const record_type*, bool> first_any;
     std::set<std::string_view> unstable;
     for (const auto* const round : rounds) {
@@ -250,6 +251,10 @@ class serial_replay {
         if (const auto [first, is_new] = first_rows.try_emplace(type, &rows);
             !is_new && !std::ranges::equal(*first->second, rows, is_same_row))
           unstable.insert(type->name);
+      for (const auto& [name, row] : round->looked_up.single_rows)
+        if (const auto& first = first_single_rows.try_emplace(name, row).first->second;
+            first.state && row.state ? !is_same_row(first, row) : first.state || row.state)
+          unstable.insert(name.first->name);
       for (const auto& [type, any] : round->looked_up.has_any)
         if (first_any.try_emplace(type, any).first->second != any) unstable.insert(type->name);
     }

@@ -6,6 +6,7 @@
 
 #include "actors/reference/reference_message.hpp"
 #include "actors/supervision/services.hpp"
+#include "storage/write_set.hpp"
 #include "testkit/rng.hpp"
 #include "testkit/seeds.hpp"
 #include "tests/actors/stepped_shards.hpp"
@@ -46,6 +47,45 @@ system_declaration declare_directory() {
   s.context<entry>("entry", "entry", "entries").handles<add_entry>().records<entry_added>().on_create<add_entry>().is_reference_data();
   s.context<census>("census", "census", "censuses").handles<take_census>().records<census_taken>().keyed_by<take_census>(&title::title);
   s.whenever<entry_added>().tell<take_census>();
+  return std::move(s).build();
+}
+
+// A catalog whose articles have a key. `copy_first` looks one up and changes another, so it locks the collection.
+struct delisted {
+  bool delisted = false;
+  static field_list fields() { return {field<&delisted::delisted>("delisted")}; }
+};
+struct article : state<"article", size, delisted> {};
+bool archived(const article& s) { return s.delisted; }
+struct list_article : command<"list_article", title, size> {};
+struct delist_article : command<"delist_article", title, size> {};
+struct copy_first : command<"copy_first", title, size> {};
+struct article_changed : event<"ArticleChanged", size, delisted> {};
+struct quote : state<"quote", size> {};
+struct ask_quote : command<"ask_quote", title, size> {};
+struct quoted : event<"Quoted", size> {};
+
+result<outcome> decide(const article&, const list_article& c, const given&) { return record_event<article_changed>(c, delisted{}); }
+result<outcome> decide(const article&, const delist_article& c, const given&) { return record_event<article_changed>(c, delisted{true}); }
+result<outcome> decide(const article&, const copy_first&, const given& g) {
+  const auto* const first = g.find<article>("0");
+  if (first == nullptr) return rejection::no_such("article");
+  return record_event<article_changed>(*first);
+}
+result<outcome> decide(const quote&, const ask_quote& c, const given& g) {
+  const auto* const found = c.title.empty() ? g.find<article>(c.size) : g.find<article>(c.title);
+  return record_event<quoted>(size{found != nullptr ? found->size : -1});
+}
+
+system_declaration declare_catalog() {
+  system_builder s("catalog");
+  s.context<article>("article", "article", "articles")
+      .handles<list_article, delist_article, copy_first>()
+      .records<article_changed>()
+      .keyed_by<list_article, delist_article, copy_first>([](const auto& c) { return c.title; })
+      .on_create<list_article>()
+      .is_reference_data();
+  s.context<quote>("quote", "quote", "quotes").handles<ask_quote>().records<quoted>().on_create<ask_quote>();
   return std::move(s).build();
 }
 
@@ -118,9 +158,47 @@ struct tills : stepped_shards {
   }
   storage::reference_part stored_in(shard_id shard) { return storage::reference_part::read(*(*this)[shard].disk()->read(), 0); }
   std::int64_t stored_price(shard_id shard) {
-    storage::reference_tables all;
-    storage::add_reference_rows(all, stored_in(shard).rows, (*this)[0].system());
-    return all.at(&type_of<price_list::product>()).front().state.as<price_list::product>()->price;
+    const auto rows = storage::reference_part::read_rows(*(*this)[shard].disk()->read(), 0, (*this)[0].system().context_named("menu"));
+    return rows.at(0).row.as<price_list::product>()->price;
+  }
+  void overwrite_copy_in(shard_id shard, const storage::reference_delta& rows) {
+    wire::writer changes;
+    storage::reference_part::write(changes, 0, rows);
+    const auto tx = (*this)[shard].disk()->write();
+    storage::visit_changes(changes.view(), [&](const storage::change& c) { storage::apply_change(*tx, c); });
+    tx->commit();
+  }
+};
+
+struct depot : stepped_shards {
+  explicit depot(layout in) : stepped_shards(declare_catalog(), {}, in) { wait(1s); }
+
+  template <class Command>
+  sent start(const std::string& name, std::int64_t amount = 0) {
+    return shard_of("article", placement_hash(name)).send("article", {}, compose<Command>(title{name}, reference_data_test::size{amount}));
+  }
+  template <class Command>
+  std::uint64_t change(const std::string& name, std::int64_t amount = 0) {
+    const auto changed = start<Command>(name, amount);
+    wait(time_limit);
+    REQUIRE(changed->ok());
+    return changed->answer->resource.id;
+  }
+  void fill(int first, int end) {
+    for (auto n = first; n < end; ++n) {
+      start<list_article>(std::to_string(n), n);
+      if (n % 100 == 0) run_until_idle();
+    }
+    wait(1s);
+  }
+  // What a rule in that shard finds by the key, or else by the number; -1: nothing.
+  std::int64_t found_in(std::uint64_t home, const std::string& name, std::uint64_t number = 0) {
+    const auto asked =
+        shard_of("quote", home)
+            .send("quote", {}, compose<ask_quote>(title{name}, reference_data_test::size{static_cast<std::int64_t>(number)}));
+    wait(100ms);
+    REQUIRE(asked->ok());
+    return asked->answer->resource.row.as<quote>()->size;
   }
 };
 
@@ -254,27 +332,26 @@ TEST_CASE("reference data: an answer to a former leader does not count for a new
 
 TEST_CASE("reference data: given a copy of commits that their owner has lost, then the owner's rows replace it") {
   tills all;
-  const auto rows = all.stored_in(1).rows;
+  auto lost = all.stored_in(1).changes_since(0);
   all.set_price(200);
-  {
-    const auto tx = all[1].disk()->write();
-    tx->put(storage::table::meta, storage::reference_part::key(0), storage::reference_part::of(GENERATE(2U, 9U), rows).encode());
-    tx->commit();
-  }
+  lost.version.number = GENERATE(1U, 2U, 9U);
+  lost.entries.push_back(lost.entries.front());
+  lost.entries.back().id += 3;  // a product that the owner does not have
+  all.overwrite_copy_in(1, lost);
   all.crash();
   all.wait(1s);
-  for (shard_id shard = 0; shard < 3; ++shard) CHECK(all.sells_at(shard, 200));
+  for (shard_id shard = 0; shard < 3; ++shard) {
+    CHECK(all.sells_at(shard, 200));
+    CHECK(all.stored_in(shard).version() == all.stored_in(0).version());
+    CHECK(storage::reference_part::read_rows(*all[shard].disk()->read(), 0, all[0].system().context_named("menu")).size() == 1);
+  }
 }
 
 TEST_CASE("reference data: given a shard that has lost a copy which it had confirmed, then it gets the current one") {
   tills all;
-  const auto before = all.stored_in(1).encode();
+  const auto before = all.stored_in(1).changes_since(0);
   all.set_price(200);
-  {
-    const auto tx = all[1].disk()->write();
-    tx->put(storage::table::meta, storage::reference_part::key(0), before);
-    tx->commit();
-  }
+  all.overwrite_copy_in(1, before);
   all.fail_over(1);
   all.wait(1s);
   CHECK(all.sells_at(1, 200));
@@ -285,7 +362,9 @@ TEST_CASE("reference data: rows that cannot be read do not replace the copy") {
   all.cut_off({0});
   all.set_price(200);
   auto question = *std::ranges::find_if(all.held, &testing::shard_message::is<actors::reference_message>);
-  question.envelope.payload = actors::reference_message{{{9, 9}, {}}, {{0, "x"}}}.encode();
+  const auto unreadable =
+      storage::reference_part().revise({{all[0].system().context_named("menu").id, all.latte, 0, {}, "\xff"}}, true, {9, 9});
+  question.envelope.payload = actors::reference_message{{unreadable->version, {}}, {{0, *unreadable}}}.encode();
   all.deliver(question);
   all.run_until_idle();
   CHECK(all.sells_at(1, 100));
@@ -352,6 +431,91 @@ TEST_CASE("reference data: a policy sees the change that has caused it, before a
   const auto counted = all.rows<census>("census");
   REQUIRE(counted.size() == 1);
   CHECK(counted.begin()->second.size == 1);
+}
+
+TEST_CASE("reference data: a rule finds one row by its number or its key, also after a crash and a restore") {
+  depot all(GENERATE(layouts()));
+  all.fill(0, 10);
+  const auto tea = all.change<list_article>("tea", 100), gone = all.change<list_article>("gone", 5);
+  const auto check_rows = [&](std::int64_t price) {
+    for (const auto home : {0U, 1U}) {
+      CHECK(all.found_in(home, "tea") == price);
+      CHECK(all.found_in(home, "", tea) == price);
+      CHECK(all.found_in(home, "7") == 7);
+      for (const auto* const name : {"gone", "te"}) CHECK(all.found_in(home, name) == -1);
+      for (const auto number : {gone, std::uint64_t{0}, std::uint64_t{999}}) CHECK(all.found_in(home, "", number) == -1);
+    }
+  };
+  CHECK(all.found_in(1, "gone") == 5);
+  all.change<delist_article>("gone");
+  check_rows(100);
+  all.change<list_article>("tea", 200);
+  check_rows(200);
+  all.crash();
+  all.wait(time_limit);
+  check_rows(200);
+  all.restore(all.size() == 1 ? 3 : all.size());
+  all.wait(time_limit);
+  check_rows(200);
+  all.change<list_article>("gone", 6);
+  CHECK(all.found_in(1, "gone") == 6);
+}
+
+TEST_CASE("reference data: a change sends no more with 2,000 rows than with 20, also if it locks the collection") {
+  depot all(3);
+  const auto bytes_of_changes = [&] {
+    std::size_t bytes = 0;
+    all.intercepts = [&](const testing::shard_message& m) {
+      bytes += m.envelope.payload.size();
+      return false;
+    };
+    all.change<list_article>("0", 1);
+    all.change<copy_first>("1");
+    all.intercepts = nullptr;
+    return bytes;
+  };
+  all.fill(0, 20);
+  const auto with_few = bytes_of_changes();
+  all.fill(20, 2000);
+  CHECK(all.found_in(2, "1999") == 1999);
+  CHECK(bytes_of_changes() < with_few * 3 / 2);
+}
+
+TEST_CASE("reference data: a copy stores only the changed rows, and passes on a removal that it has never seen the row of") {
+  const stored_id context{7};
+  std::vector<storage::reference_delta::entry> rows;
+  for (std::uint64_t id = 1; id <= 1000; ++id) rows.push_back({context, id, 0, {}, "row"});
+  storage::reference_part owner, relay, behind;
+  REQUIRE(relay.accept(*owner.revise(rows, true)));
+  owner.revise({{context, 1001, 0, {}, "new"}}, false);
+  REQUIRE(behind.accept(owner.changes_since(0)));
+  owner.revise({{context, 1001}, {context, 5, 0, {}, "changed"}, {context, 6, 0, {}, "row"}}, false);
+  wire::writer written;
+  storage::reference_part::write(written, 0, relay.accept(owner.changes_since(1)).value());
+  CHECK(written.size() < 100);
+  CHECK(behind.accept(relay.changes_since(2)).value().entries.size() == 2);
+  CHECK(behind.version() == owner.version());
+}
+
+TEST_CASE("reference data: given a copy that is behind, then a transaction that locks the collection still finds the current row") {
+  depot all(2);
+  all.fill(0, 10);
+  auto& owner = all.shard_of("article", placement_hash("0"));
+  std::string elsewhere = "1";
+  while (&all.shard_of("article", placement_hash(elsewhere)) == &owner) elsewhere += "1";
+  const auto& articles = owner.system().context_named("article");
+  const auto copy_hash = static_cast<std::int64_t>(owner.shared().references->own_changes_since(0).version.hash);
+  all.intercepts = [](const testing::shard_message& m) { return m.is_about<actors::reference_message>(); };
+  const auto versions = reference_data::remembered_versions_max - GENERATE(1U, 0U);
+  for (std::size_t n = 1; n <= versions; ++n) {
+    all.start<list_article>("0", static_cast<std::int64_t>(n));
+    all.run_until_idle();
+  }
+  const auto reply = owner.shared().references->contents_of(articles, {copy_hash});
+  CHECK(storage::reference_delta::decode(reply.changes).is_whole() == (versions == reference_data::remembered_versions_max));
+  all.wait(time_limit);
+  const auto copied = all.change<copy_first>(elsewhere);
+  CHECK(all.rows<article>("article").at(copied).size == static_cast<std::int64_t>(versions));
 }
 
 TEST_CASE("reference data: whether there is any order is seen at once, also where the rows are cached") {

@@ -133,7 +133,7 @@ TEST_CASE("refold: given a copy of reference data from a shard with the old vers
   all[0].send("member", id->answer.value().resource.id, check_in{});
   all.wait(1s);
   REQUIRE_FALSE(all[0].ask("visit", 2, sum_points{}).refused);
-  all[0].shared().references->set_copy(1, storage::read_reference_rows(*old_data()->read(), system));
+  all[0].shared().references->set_copy(1, {.entries = storage::read_reference_rows(*old_data()->read(), system, system.catalog())});
   CHECK_THAT(all[0].ask("visit", 2, sum_points{}).refused.value().detail, Contains("do not all have version 2"));
 }
 

@@ -9,6 +9,7 @@
 #include "storage/kv/memory/memory_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/reference_part.hpp"
+#include "storage/write_set.hpp"
 #include "tests/http/fake_facade.hpp"
 #include "tests/support/hand_clock.hpp"
 
@@ -191,8 +192,9 @@ TEST_CASE("shard router: the reference data of a missing shard are read from the
   };
   const auto add_and_copy = [&](std::uint64_t id, shard_id to) {
     put(0, storage::table::state, storage::row_key(cups.id, id), storage::encode_row({}, t.shards[0].rows[id].row));
-    const auto part = storage::reference_part::of(id, storage::read_reference_rows(*states[0]->read(), system));
-    put(to, storage::table::meta, storage::reference_part::key(0), part.encode());
+    wire::writer copy;
+    storage::reference_part::write(copy, 0, {0, {id, 0}, storage::read_reference_rows(*states[0]->read(), system, system.catalog())});
+    storage::visit_changes(copy.view(), [&](const storage::change& c) { put(to, c.where, std::string(c.key), std::string(*c.value)); });
   };
   const shard_id behind = GENERATE(1U, 2U);
   add_and_copy(3, behind);

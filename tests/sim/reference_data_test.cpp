@@ -39,11 +39,10 @@ void check_orders(const final_state& end, violations& found) {
 }
 
 void check_copy(const final_state& end, violations& found) {
-  storage::reference_tables copy;
-  for (shard_id owner = 0; owner < shards; ++owner)
-    storage::add_reference_rows(copy, storage::reference_part::read(*end.store.read(), owner).rows, end.system);
   std::map<std::uint64_t, std::int64_t> copied, original;
-  for (const auto& row : copy[&type_of<price_list::product>()]) copied[row.id] = row.state.as<price_list::product>()->price;
+  for (shard_id owner = 0; owner < shards; ++owner)
+    for (const auto& r : storage::reference_part::read_rows(*end.store.read(), owner, end.system.context_named("menu")))
+      copied[r.id] = r.row.as<price_list::product>()->price;
   for (const auto& [id, p] : end.rows<price_list::product>("menu")) original[id] = p.price;
   found.expect(copied == original, "the first shard's copy is not the menu");
 }

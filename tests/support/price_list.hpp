@@ -57,7 +57,7 @@ inline result<outcome> decide(const product& s, const remove_product&, const giv
 
 inline result<outcome> decide(const order&, const place_order& c, const given& g) {
   for (const auto& listed : g.all<product>()) {
-    const auto& p = *listed.state.as<product>();
+    const auto& p = *g.find<product>(listed.id);  // both lookups read the same snapshot
     if (p.name != c.name) continue;
     if (p.price != c.price) return rejection{rejection_kind::conflict, "The product has another price.", "price"};
     return record_event<ordered>(c);

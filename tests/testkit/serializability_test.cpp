@@ -113,13 +113,19 @@ class scripted_run : lookups {
     return {value(*context.state, std::move(state)), version};
   }
 
-  std::span<const reference_row> rows_of(const record_type& state) override {
+  reference_rows rows_of(const record_type& state) override {
     const auto& context = *std::ranges::find(system_.contexts, &state, &context_declaration::state);
     auto& rows = rows_.emplace_back();
     for (std::uint64_t id = 1; id <= requests.size(); ++id)
       if (const auto [fields, version] = state_of(context, id, lag); version > 0) rows.push_back({id, fields});
-    return rows;
+    return reference_rows(rows);
   }
+  const reference_row* row_with_id(const record_type& state, std::uint64_t id) override {
+    const auto rows = rows_of(state);
+    const auto found = std::ranges::find(rows, id, &reference_row::id);
+    return found != rows.end() ? &*found : nullptr;
+  }
+  const reference_row* row_with_key(const record_type&, std::string_view) override { return nullptr; }
   bool has_any(const record_type& state) override { return !rows_of(state).empty(); }
   std::string random_token() override { return {}; }
 

@@ -21,12 +21,6 @@ std::int64_t units_of(const basket_item& choice, const line_list& all) {
   return units;
 }
 
-const product* find_product(std::int64_t id, const given& g) {
-  const auto menu = g.all<product>();
-  const auto found = std::ranges::find(menu, static_cast<std::uint64_t>(id), &reference_row::id);
-  return found == menu.end() ? nullptr : found->state.as<product>();
-}
-
 // The shop's take-away rate replaces only the shop's own rate, so a tax-free product stays tax-free.
 decimal tax_rate_of(const product& p, dining_option where, const shop_facts& setup) {
   const auto standard = setup.tax_rate.value_or(decimal()), rate = p.tax_rate.value_or(standard);
@@ -89,7 +83,7 @@ result<line_list> price_basket(const basket& b, const std::string& currency, con
   for (const auto& item : b.items) {
     const auto path = "lines[" + std::to_string(priced.size()) + "].";
     const auto kept = std::ranges::find_if(sold, [&](const line& l) { return is_same_choice(l, item); });
-    const auto* on_menu = find_product(item.product_id, g);
+    const auto* on_menu = g.find<product>(item.product_id);
     auto l = line_from_menu(on_menu, item, currency, path, say);
     if (kept != sold.end() && (l || units_of(item, priced) + item.qty <= units_of(item, sold))) l = *kept;
     if (!l) return l.why();

@@ -1,8 +1,6 @@
 // The rules of a subscription. It renews at 9 o'clock in the customer's time zone, on the monthly anniversary of its first day.
 #include "subscription.hpp"
 
-#include <algorithm>
-
 #include <crema/calendar.hpp>
 
 namespace domain {
@@ -25,10 +23,9 @@ outcome begin_period(outcome so_far, const subscribed& s, const billing_cycle& c
 void evolve(subscription& s, const payment_received& e) { s.points += e.price.amount / 100; }
 
 result<outcome> decide(const subscription&, const subscribe& c, const given& g) {
-  const auto plans = g.all<plan>();
-  const auto chosen = std::ranges::find(plans, static_cast<std::uint64_t>(c.plan_id), &reference_row::id);
-  if (chosen == plans.end()) return rejection::invalid("planId", "There is no such plan; choose one of /plans.");
-  const auto first = compose<subscribed>(c, *chosen->state.as<plan>(), billing_key{g.random_token()});
+  const auto* const chosen = g.find<plan>(c.plan_id);
+  if (chosen == nullptr) return rejection::invalid("planId", "There is no such plan; choose one of /plans.");
+  const auto first = compose<subscribed>(c, *chosen, billing_key{g.random_token()});
   return begin_period(record_event(first), first, {day_of(to_local(g.now, c.time_zone))});
 }
 

@@ -85,7 +85,8 @@ struct decision_inputs {
   bool exists = false;
   crema::principal principal;
   system_settings settings;
-  std::vector<value> replies, references;
+  std::vector<value> replies;
+  std::vector<std::pair<value, std::string>> references;  ///< each with its key, if it has one
   std::string time_zone = "UTC";
 
   decision run(result<outcome> (*rule)(const void*, const void*, const given&), const void* state, const void* command) const;
@@ -143,9 +144,9 @@ class aggregate_fixture {
   aggregate_fixture with(const any_record& reply) const {
     return changed([&](aggregate_fixture& h) { h.given_.replies.push_back(reply); });
   }
-  /// One more aggregate for `given::all` and `given::any`. Those of a type are numbered from 1.
-  aggregate_fixture with_reference(const any_record& other) const {
-    return changed([&](aggregate_fixture& h) { h.given_.references.push_back(other); });
+  /// One more aggregate for `given::find`, `given::all` and `given::any`. Those of a type are numbered from 1. `key`: see keyed_by().
+  aggregate_fixture with_reference(const any_record& other, const std::string& key = {}) const {
+    return changed([&](aggregate_fixture& h) { h.given_.references.emplace_back(other, key); });
   }
   /// All of the system's settings, as in `with_settings(defaults_of(tickets()))`. Without this or where(), there are none.
   aggregate_fixture with_settings(const system_settings& all) const {
