@@ -38,12 +38,14 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/encoding/reply_codec.hpp"
+#include "core/import/line_id.hpp"
 #include "core/queries/health_report.hpp"
 #include "core/values/nested.hpp"
 #include "recovery/protocol/recovery_message.hpp"
 #include "recovery/protocol/shard_recovery.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
+#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/tables/format.hpp"
 
@@ -70,6 +72,16 @@ class journal_subscription final : public subscription {
   std::shared_ptr<std::atomic<bool>> alive_;
   int id_;
 };
+
+// The checksum is a text, because not every JSON parser reads 64 bits.
+json import_report(const storage::snapshot& now, std::string_view name) {
+  auto blocks = json::array();
+  for (const auto& lines : storage::imported_lines::of_import(now, id_of_import(name))) {
+    auto& block = blocks.emplace_back(json{{"firstLine", lines.first}, {"imported", to_hex(lines.bits)}});
+    if (lines.checksum) block["checksum"] = std::to_string(*lines.checksum);
+  }
+  return {{"blocks", std::move(blocks)}};
+}
 
 rejection not_replayable(const std::string& why) { return rejection::conflict("It cannot be replayed: " + why); }
 
@@ -380,6 +392,7 @@ void shard::ask(command_request r, response_handler on_answer) {
   d->principal = std::move(r.principal);
   d->sender = r.sender;
   if (creates && !context.key_of) d->to.id = shared_->contexts[r.context].allocate_id(context, settings_);
+  if (r.id && d->is_import() && context.lets_import_choose_number(d->payload.type())) shared_->contexts[r.context].note_allocated(*r.id);
   if (context.key_of) try {
       const process::step_label step{command_name(d->payload), context.name, 0, d->identity(), d->sender};
       if (creates) d->to.key = process::run_step(step, [&] { return context.key_of(d->payload); });
@@ -481,6 +494,8 @@ void shard::store_fact(command_request request, response_handler on_answer) {
 // An unreadable stored response is not treated as absent: the request may have been executed.
 std::optional<shard::stored_answer> shard::stored_response(const idempotency_key& key) const try {
   const auto now = given_.store->read();
+  if (key.is_of_import)
+    return storage::imported_lines::contains(*now, key) ? std::optional(stored_answer{{std::nullopt, {}, true}}) : std::nullopt;
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
@@ -560,6 +575,8 @@ json shard::inspect(std::string_view report) const {
   if (report == "books") return books_report(*shared_);
   if (report == "contexts") return contexts_report(*shared_);
   if (report == "erasures") return queries_.query([&](const auto& now) { return erasures_report(*shared_, now); });
+  if (constexpr std::string_view imports = "imports/"; report.starts_with(imports))
+    return queries_.query([&](const auto& now) { return import_report(now, report.substr(imports.size())); });
   if (report == "losses") return queries_.query([&](const auto& now) { return losses_report(system(), now); });
   if (report == "schedules") return schedules_report(system(), settings_, *given_.store->read(), given_.time->wall());
   if (report == "faults") {

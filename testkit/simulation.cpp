@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <fstream>
 #include <iostream>
+#include <iterator>
 #include <numeric>
 #include <set>
 #include <utility>
@@ -12,6 +14,7 @@
 #include "config/text_formats.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/encoding/json.hpp"
+#include "core/import/import_line.hpp"
 #include "testkit/checked_settings.hpp"
 #include "testkit/replay.hpp"
 #include "testkit/seeds.hpp"
@@ -37,7 +40,7 @@ struct simulation_options {
   std::uint64_t seeds = 50;
   std::size_t nodes = 1;
   bool splits = false;
-  std::string replay, currency;
+  std::string replay, currency, imported;
   std::map<std::string, std::vector<setting_value>> settings;
   sim::chosen_values values;
   std::chrono::milliseconds timers_run_for = std::chrono::days(400);
@@ -192,6 +195,7 @@ class generated_campaign {
     s.refusal_may_be_one_event = true;
     s.services = options_.services;
     s.follows_links = true;
+    s.imported = options_.imported;
     s.uses_tokens = uses_tokens(r.seed);
     return s;
   }
@@ -363,6 +367,24 @@ simulation& simulation::microservices() {
 
 simulation& simulation::replay(std::string run) {
   plan_->replay = std::move(run);
+  return *this;
+}
+
+simulation& simulation::starts_from(const std::string& file) {
+  std::ifstream in(file, std::ios::binary);
+  if (!in) throw failure("starts_from(): " + file + " cannot be opened. A relative path begins at the test's working directory.");
+  std::string lines(std::istreambuf_iterator<char>(in), {});
+  auto system = plan_->declare();
+  system.formats = config::built_in_formats();
+  std::string_view rest = lines;
+  for (std::uint64_t number = 1; !rest.empty(); ++number) {
+    const auto line = take_import_line(rest);
+    const auto place = "starts_from(): " + file + ":" + std::to_string(number) + ": ";
+    if (line.size() >= import_batch_bytes_max) throw failure(place + "The line is too long; split it into several commands.");
+    if (line.empty()) continue;
+    if (const auto read = read_import_line(system, line); !read) throw failure(place + reason_of(read.why()));
+  }
+  plan_->imported = std::move(lines);
   return *this;
 }
 

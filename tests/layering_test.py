@@ -48,7 +48,7 @@ SETTINGS = ("actors/settings.hpp", "cluster/settings.hpp", "http/settings.hpp", 
             "core/base/telemetry/log.hpp", "core/base/telemetry/trace.hpp", "core/feed/settings.hpp")
 STORES = ("storage/kv/lmdb/", "storage/kv/memory/", "storage/kv/faulty/faulty_store")
 READ_LMDB_FILES = ("storage/kv/lmdb/", "storage/node_store.", "storage/maintenance/page_damage.", "storage/maintenance/mend_copy.cpp", "storage/backup/backup_copy.cpp")
-CORE = ("core/declaration", "core/encoding", "core/messages", "core/ports", "core/queries", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/duty.hpp", "core/base/telemetry/trace_context.hpp")
+CORE = ("core/declaration", "core/encoding", "core/import", "core/messages", "core/ports", "core/queries", "core/values", "core/base/text", "core/base/process/sender_id.hpp", "core/base/telemetry/duty.hpp", "core/base/telemetry/trace_context.hpp")
 MUTEX_HEADER = "core/base/process/mutex.hpp"  # for any layer of the engine
 
 
@@ -92,7 +92,7 @@ RULES = {
     "core/base/telemetry": Rule(["core/base/text", "core/base/telemetry"], public=False,
                            only={"spdlog": lambda path: path == "core/base/telemetry/log_spdlog.hpp", "prometheus-cpp": lambda path: path.endswith(".cpp")}),
     "core": Rule(CORE, ["nlohmann/json"], posix=False, only={"the C++ ABI": lambda path: path == "core/values/cpp_name.hpp", "OpenSSL": lambda path: path == "core/messages/signature.cpp",
-                 "xxHash": lambda path: path == "core/messages/idempotency.cpp", "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
+                 "xxHash": lambda path: path in ("core/import/line_id.cpp", "core/messages/idempotency.cpp"), "cctz": lambda path: path in ("core/values/calendar.cpp", "core/encoding/json.cpp")}),
     "storage": Rule([*CORE, "core/base/process", "storage"], ["xxHash", "Zstandard", "hash tables"]),
     "storage/kv": Rule(["core/base/text", "core/base/process", "core/encoding/wire.hpp", "storage/settings.hpp", "storage/store.hpp", "storage/write_set.hpp", "storage/kv"], ["xxHash", "hash tables"],
                        public=False, only={"LMDB": lambda path: path.startswith("storage/kv/lmdb/")}),

@@ -44,7 +44,7 @@ storage::dead_letter dead_letter_of(const delivery& d, std::string error, std::u
     letter.was = storage::dead_letter_kind::request;
     letter.creates = request.creates;
     letter.expected_version = request.expected_version;
-    letter.idempotency = request.idempotency;
+    if (!d.is_import()) letter.idempotency = request.idempotency;  // without a key it cannot be replayed: the import sends it again
     letter.owners = request.owners;
   }
   return letter;

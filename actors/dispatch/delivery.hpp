@@ -100,6 +100,7 @@ struct delivery {
     return is<ask>() ? as<ask>().chain : none;
   }
   bool is_replay() const noexcept { return is<request>() && as<request>().replays != 0; }
+  bool is_import() const noexcept { return is<request>() && as<request>().idempotency && as<request>().idempotency->is_of_import; }
   std::optional<idempotency_key> idempotency() const { return is<request>() ? as<request>().idempotency : std::nullopt; }
   /// Whether nobody waits for it any more. Ask only after it has waited in a queue: see caller::has_gone().
   bool is_abandoned() const { return client && client->has_gone(); }

@@ -18,6 +18,8 @@ const field_spec* owner_field(const owner_claim& claim, const value& state) {
 }  // namespace
 
 std::optional<rejection> command_checks::precondition(const delivery& d) const {
+  if (!context_.import_only.empty() && !d.is_import() && context_.is_import_only(d.payload.type()))
+    return rejection{rejection_kind::forbidden, "The command '" + std::string(command_name(d.payload)) + "' is for import only.", {}};
   if (id_ == 0 && d.is<delivery::request>() && !d.as<delivery::request>().creates) return rejection::no_such(context_.resource->singular);
   if (id_ == 0 && context_.key_of)
     return rejection::invalid({}, "The command '" + std::string(command_name(d.payload)) + "' has no key to find its " +
@@ -35,7 +37,8 @@ std::optional<rejection> command_checks::precondition(const delivery& d) const {
     return rejection{rejection_kind::forbidden, "This " + context_.resource->singular + " already exists, and is not yours.", {}};
   if (request.creates && state_.version > 0 && !context_.key_of)
     return rejection::overloaded("A message has reached the new number " + std::to_string(id_) + " first; try again.");
-  if (!request.creates && (!state_.exists() || is_foreign)) return not_found();
+  const bool takes_chosen_number = state_.version == 0 && d.is_import() && context_.lets_import_choose_number(d.payload.type());
+  if (!request.creates && !takes_chosen_number && (!state_.exists() || is_foreign)) return not_found();
   if (request.expected_version && *request.expected_version != state_.version)
     return rejection{rejection_kind::stale,
                      "The " + context_.resource->singular + " has changed: its version is \"" + std::to_string(state_.version) +

@@ -36,7 +36,7 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
   }
   // A write that changes nothing still stores its key: otherwise a late copy of it could undo a later change. With an answer, it is a read.
   const auto key = d->idempotency();
-  const bool has_effect = is_step || d->is_durable() || d->is_replay() || (of && of->has_steps);
+  const bool has_effect = is_step || d->is_durable() || d->is_replay() || d->is_import() || (of && of->has_steps);
   if (!has_effect && (!key || o.answer || !state_.exists())) {
     append_request barrier{.guard = who_.guard};
     release_answer(barrier, d, state_, std::move(o.answer));
@@ -49,7 +49,7 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
   auto answer = o.answer || o.events.empty() ? o.answer : o.events.front();
   auto head = make_record(*d, at);
   head->idempotency = key;
-  if (key) head->answer = encode_answer(o.answer);
+  if (key && !key->is_of_import) head->answer = encode_answer(o.answer);
   auto effects = steps().effects_of(*head, o);
   auto step = steps().prepare(std::move(head), state_, std::move(o.events), std::move(next), std::move(effects));
   // A transaction that began in this shard was admitted then. Any other is admitted step by step, so that its reads are not refused.

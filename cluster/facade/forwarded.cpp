@@ -71,6 +71,7 @@ command_request read_request(wire::reader& in, std::uint8_t flags, const type_ca
   for (auto left = in.varint(); left > 0; --left)
     if (const auto key = in.bytes(); is_required(r.command.type().fields, key))
       throw decode_error("field '" + std::string(key) + "' is required here, and the sender has removed it");
+  if (r.idempotency && !in.done()) r.idempotency->is_of_import = in.byte() != 0;
   return r;
 }
 
@@ -207,6 +208,7 @@ std::string forwarded_command::encode() const {
   add_removed_paths(removed, {}, r.command.type().fields, r.command.type().removed_keys);
   put(removed.size());
   for (const auto& path : removed) put(path);
+  if (r.idempotency && r.idempotency->is_of_import) out += '\1';
   return out;
 }
 

@@ -185,6 +185,14 @@ bool context_declaration::may_overlap(const record_type& command) const noexcept
   return std::ranges::find(overlapping, &command) != overlapping.end();
 }
 
+bool context_declaration::is_import_only(const record_type& command) const noexcept {
+  return std::ranges::find(import_only, &command) != import_only.end();
+}
+
+bool context_declaration::lets_import_choose_number(const record_type& command) const noexcept {
+  return is_import_only(command) && !key_of && !placement_hash;
+}
+
 bool context_declaration::may_ask(const record_type& command) const noexcept { return std::ranges::find(asks, &command) != asks.end(); }
 
 std::optional<shard_id> context_declaration::shard_for(std::uint64_t id, const value& command, shard_id shards) const {

@@ -156,7 +156,13 @@ class declaration_check {
   const context_declaration* require_receiver(const record_type& command, const std::string& use) {
     const auto* const found = system_.receiver_of(command);
     if (found == nullptr) report("no context handles '" + std::string(command.name) + "', " + use);
+    if (found != nullptr) refuse_import_only(*found, command, use);
     return found;
+  }
+  void refuse_import_only(const context_declaration& receiver, const record_type& command, const std::string& use) {
+    if (receiver.is_import_only(command))
+      report("only an import can send '" + std::string(command.name) + "', " + use +
+             "; remove it from for_import_only<…>, or use another command there");
   }
   // For a command that has to find its aggregate. A timer, the result of a call and tell_all() already know theirs.
   const context_declaration* require_address(const record_type& command, const std::string& use) {
@@ -226,6 +232,9 @@ class declaration_check {
     for (const auto* const command : c.overlapping)
       if (c.handler_of(*command) == nullptr)
         report("'" + c.name + "' lets '" + std::string(command->name) + "' overlap, but does not handle it; add it to handles<…>");
+    for (const auto* const command : c.import_only)
+      if (c.handler_of(*command) == nullptr)
+        report("'" + c.name + "' has '" + std::string(command->name) + "' for import only, but does not handle it; add it to handles<…>");
   }
 
   void check_child(const context_declaration& c) {
@@ -248,6 +257,7 @@ class declaration_check {
       if (std::ranges::any_of(system_.contexts, [&](const auto& asker) { return asker.may_ask(*command); })) refuse(*command, "the ask");
       if (std::ranges::count(system_.schedules, command, &schedule_declaration::command) > 0) refuse(*command, "the schedule");
       if (std::ranges::count(system_.sweeps, command, &sweep_declaration::command) > 0) refuse(*command, "tell_all");
+      if (c.is_import_only(*command)) refuse(*command, "the import");
     }
     for (const auto& p : system_.policies) {
       const auto *const from = system_.recorder_of(*p.event), *const to = system_.receiver_of(*p.command);
@@ -277,6 +287,8 @@ class declaration_check {
       report("'" + c.name + "' offers '" + command + "' but does not handle it");
     else if (v.on == verb::create)
       require_address(*v.command, "which on_create sends");
+    else
+      refuse_import_only(c, *v.command, "which '" + r.collection + "' offers");
     if (v.on == verb::action) return check_action(r, v);
     if (std::ranges::count_if(r.verbs, [&](const auto& other) { return other.on == v.on && other.status == v.status; }) > 1)
       report("'" + r.collection + "' has " + builder_method_of(v) + " twice; keep one");
@@ -422,6 +434,7 @@ class declaration_check {
       report(it + ", but no policy on its events tells that");
     if (c.rejection_handler_of(*h.type) != &h) report(it + " twice; keep one");
     if (c.handler_of(*h.answer) == nullptr) report(it + ", but does not handle its answer '" + std::string(h.answer->name) + "'");
+    refuse_import_only(c, *h.answer, "which on_rejected answers");
   }
 
   void check_services() {

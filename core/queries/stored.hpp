@@ -32,6 +32,8 @@ struct stored_row {
 struct idempotency_key {
   std::array<std::uint8_t, 16> key{};
   std::uint64_t fingerprint = 0;  ///< of method, path and body; a mismatch under the same key is rejected
+  /// It names a line of an import (core/import/line_id.hpp). A shard then stores one bit in place of the response, and never forgets it.
+  bool is_of_import = false;
 };
 
 struct sort_key {

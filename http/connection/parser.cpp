@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/text/text.hpp"
+#include "core/import/import_line.hpp"
 #include "http/message/forwarded.hpp"
 
 namespace crema::http {
@@ -149,6 +150,12 @@ void decode_unreserved(std::string& target) {
 request_parser::request_parser(request& into, const server_settings& limits) : r_(into), limits_(limits) {
   r_.clear();
   header_limit(limits.header_bytes_max);
+}
+
+std::uint64_t request_parser::body_bytes_max() const noexcept {
+  if (const auto path = r_.path(); path.ends_with("/lines") && path.find("/actuator/imports/") != std::string_view::npos)
+    return import_batch_bytes_max;
+  return is_for_webhook_ ? limits_.webhook_body_bytes_max : limits_.body_bytes_max;
 }
 
 void request_parser::on_request_impl(beast::http::verb v, string_view, string_view target, int version, error_code& ec) {

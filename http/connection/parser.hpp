@@ -16,7 +16,7 @@ class request_parser final : public boost::beast::http::basic_parser<true> {
  public:
   request_parser(request& into, const server_settings& limits);
 
-  std::uint64_t body_bytes_max() const noexcept { return is_for_webhook_ ? limits_.webhook_body_bytes_max : limits_.body_bytes_max; }
+  std::uint64_t body_bytes_max() const noexcept;
   bool uri_too_long() const noexcept { return uri_too_long_; }
 
  private:

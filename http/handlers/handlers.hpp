@@ -108,6 +108,10 @@ action settle_losses(const site& s, const call_ptr& c);
 // erasures.cpp
 action handle_erasures(const site& s, const call_ptr& c);
 
+// imports.cpp
+action show_import(const site& s, const call_ptr& c);
+action import_lines(const site& s, const call_ptr& c);
+
 // commands.cpp
 /// `id` is absent for a POST to the collection. The method decides on the verb; 405 where the resource does not offer it.
 action plan_command(const site& s, const call& c, const resource_entry& entry, std::optional<std::uint64_t> id,

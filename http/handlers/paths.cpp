@@ -273,6 +273,8 @@ constexpr std::array all{
     fixed_path{"/actuator/barrier", management, read_only, handle_barrier},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
     fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures, {}, {}, {"dryRun", "subjects"}},
+    fixed_path{"/actuator/imports/{name}", managed_by_leader, read_only, show_import, "The lines of an import that are done", "import"},
+    fixed_path{"/actuator/imports/{name}/lines", management | takes_bytes, "POST, OPTIONS", import_lines, {}, {}, {"firstLine"}},
     fixed_path{"/actuator/backup", management, "POST, OPTIONS", start_backup, {}, {}, {"", "directory"}},
     fixed_path{"/actuator/faults", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, POST, DELETE", handle_faults, {}, {}, {"", "*"}},
     fixed_path{"/actuator/faults/{id}", managed_by_leader | is_fault, "GET, HEAD, OPTIONS, DELETE", handle_fault},

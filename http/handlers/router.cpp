@@ -88,12 +88,19 @@ std::optional<problem> reject_unknown_input(const site& s, const call& c, const 
   for (const auto& [name, text] : c.target.parameters)
     if (!is_among(parameters, name) && (name != "shard" || !has(path.traits, path_trait::by_leader)))
       return bad_parameter(name, why(parameters));
-  if (c.r.body.empty()) return std::nullopt;
+  if (c.r.body.empty() || has(path.traits, path_trait::takes_bytes)) return std::nullopt;
   const auto parsed = parse_body(c.r, s.settings.json_depth_max);
   if (const auto* p = std::get_if<problem>(&parsed)) return *p;
   for (const auto& field : std::get<json>(parsed).items())
     if (!is_among(fields, field.key())) return invalid_field(field.key(), why(fields));
   return std::nullopt;
+}
+
+// A web page of another origin can send neither JSON nor application/octet-stream.
+std::optional<problem> reject_content_type(const request& r, path_trait traits) {
+  if (!has(traits, path_trait::takes_bytes)) return has(traits, path_trait::is_operation) ? reject_form(r) : std::nullopt;
+  if (equal_ignoring_case(r.content_type, "application/octet-stream")) return std::nullopt;
+  return problem{problem_code::unsupported_media_type, "Content-Type: application/octet-stream is expected."};
 }
 
 action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
@@ -104,7 +111,7 @@ action handle_fixed(const site& s, const call_ptr& c, const fixed_path& path) {
   if (has(path.traits, path_trait::is_management) && !s.auth.asks())
     if (const auto refused = s.auth.management.refuse(r)) return render(*refused, r);
   if (auto refused = reject_method(r, path.allow)) return std::move(*refused);
-  if (const auto why = has(path.traits, path_trait::is_operation) ? reject_form(r) : std::nullopt) return render(*why, r);
+  if (const auto why = reject_content_type(r, path.traits)) return render(*why, r);
   if (const auto why = reject_unknown_input(s, *c, path)) return render(*why, r);
   if (!has(path.traits, path_trait::by_leader)) return path.answer(s, c);
   const bool is_spread = s.facade.faults_of_nodes() != nullptr || !s.shards.empty();

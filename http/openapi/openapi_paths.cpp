@@ -4,6 +4,7 @@
 
 #include <crema/sender.hpp>
 #include "core/base/telemetry/time_series.hpp"
+#include "core/import/import_line.hpp"
 #include "core/messages/forgotten.hpp"
 #include "core/queries/backlog.hpp"
 #include "core/queries/barrier.hpp"
@@ -656,6 +657,11 @@ void add_management(json& paths, const server_settings& settings) {
   add("post", "/actuator/erasures", "Forget a person", {{"202", answer("The erasure has begun.", as_json(schema_ref("erasure")))}},
       {415, 422}, "erasureRequest");
   paths["/actuator/erasures"]["post"]["parameters"].push_back(query("dryRun", boolean_schema, "Only find what would be erased."));
+  const std::string lines = "/actuator/imports/{name}/lines";
+  add("post", lines, "Import a batch of lines", done("What was imported. Check `stopped`.", "importOutcome"), {413});
+  paths[lines]["post"]["requestBody"] = body_of(content("application/octet-stream", formatted("binary")));
+  paths[lines]["post"]["parameters"].push_back(
+      query("firstLine", with(between(1, import_number_max), "default", 1), "The number of the body's first line in its file."));
   add("post", "/actuator/backup", "Take a backup", done("The copy is complete.", "backup"), {409, 415, 422}, "backupRequest");
   if (!settings.faults_enabled) return;  // then these paths are not there
   const auto fault = schema_ref("fault");
@@ -718,6 +724,7 @@ void add_parameters(json& paths, const system_declaration& system) {
       {"/actuator/contexts/{name}", parameter("path", "name", true, not_empty, "The name of the context.")},
       {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},
       {"/actuator/groups/{name}", parameter("path", "name", true, not_empty, "The name of the group.")},
+      {"/actuator/imports/{name}", parameter("path", "name", true, not_empty, "The name of the import.")},
       {"/actuator/faults/{id}", parameter("path", "id", true, positive, "The number shown in the list.")},
       {"/actuator/calls/{call}", parameter("path", "call", true, not_empty, "Its `id` in the list, such as 4711-1.")},
       {"/actuator/deadletters", shard},

@@ -354,6 +354,12 @@ json operator_schemas() {
                            {"waitsFor", list_of(text)}},
                           {{"wouldErase", described(list_of(text), "Only of a dry run: the paths of the person's resources.")}});
   all["erasures"] = object({{"fields", list_of(text)}, {"erasures", several("erasure")}});
+  all["importedBlock"] =
+      object({{"firstLine", number}, {"imported", described(text, "One bit for each line, in hexadecimal; the lowest bit comes first.")}},
+             {{"checksum", described(text, "The sum of the checksums of these lines. An erasure may have removed it.")}});
+  all["import"] = object({{"blocks", several("importedBlock")}});
+  all["importStop"] = object({{"line", number}, {"detail", text}, {"retryable", boolean_schema}});
+  all["importOutcome"] = object({{{"imported", "skipped"}, number}}, {{"stopped", schema_ref("importStop")}});
   all["backupRequest"] = all["backup"] = object({{"directory", described(not_empty, "A new or empty directory.")}});
   add_trace_schemas(all);
   add_supervision_schemas(all);

@@ -36,7 +36,8 @@ enum class path_trait : std::uint16_t {
   is_page = 256,       ///< leaves no span; what is below it belongs to it
   is_fault = 512,      ///< there only where faults.enabled is set
   changes_by_get = 1024,
-  server_wide = 2048  ///< also there where a server has several, for all of them: see router
+  server_wide = 2048,  ///< also there where a server has several, for all of them: see router
+  takes_bytes = 4096   ///< its body is not JSON, but a part of a file
 };
 constexpr path_trait operator|(path_trait a, path_trait b) noexcept {
   return static_cast<path_trait>(static_cast<std::uint16_t>(a) | static_cast<std::uint16_t>(b));

@@ -162,6 +162,7 @@ struct context_declaration {
   std::vector<const record_type*> keyed_commands, placed_commands;  ///< those that `key_of` and `placement_hash` accept
   std::vector<const record_type*> asks;                             ///< the commands that its deciders may ask
   std::vector<const record_type*> overlapping;                      ///< see context_builder::overlaps
+  std::vector<const record_type*> import_only;                      ///< see context_builder::for_import_only
   state_predicate archived;                                         ///< set: such a state is 404 and leaves the collection
   std::string bulkhead;  ///< the name under which its bulkhead is configured; by default the context's name
   bool is_reference_data = false;
@@ -188,6 +189,10 @@ struct context_declaration {
   const rejection_handler* rejection_handler_of(const record_type& command) const noexcept;
   bool may_ask(const record_type& command) const noexcept;
   bool may_overlap(const record_type& command) const noexcept;
+  bool is_import_only(const record_type& command) const noexcept;
+  /// Whether an import may create an aggregate under a number of its choice with this command. A key or a placement chooses the shard, and
+  /// so the number.
+  bool lets_import_choose_number(const record_type& command) const noexcept;
   /// The action that offers this command, if it is not possible in this state; else nullptr.
   const verb_declaration* impossible_action(const record_type& command, const void* present) const;
   /// The shard of a command's receiver. `id` is 0 for a new or keyed aggregate. Returns nullopt if a new aggregate may be in any shard.

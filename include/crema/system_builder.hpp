@@ -327,6 +327,13 @@ class context_builder : public resource_builder<State, context_builder<State>> {
     detail::add_types(self().overlapping, {&type_of<Command>()...});
     return *this;
   }
+  /// Only `crema import` can send these commands, so their rules may accept what no client may claim, such as an order of last year. List
+  /// them in handles() too. See docs/import.md.
+  template <record... Command>
+  context_builder& for_import_only() {
+    detail::add_types(self().import_only, {&type_of<Command>()...});
+    return *this;
+  }
   /// Lets deciders in any shard read these aggregates without a message (given::find, given::all). Each shard keeps them in memory.
   context_builder& is_reference_data() {
     self().is_reference_data = true;

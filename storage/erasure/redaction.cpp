@@ -11,6 +11,7 @@
 #include "core/base/text/text.hpp"
 #include "recovery/tables/history.hpp"
 #include "storage/journal/journal_follower.hpp"
+#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/open_records.hpp"
 #include "storage/tables/build_state.hpp"
 #include "storage/tables/format.hpp"
@@ -101,7 +102,7 @@ class redaction_planner {
       replace_entry(table::deadletters, number_key(after.sequence), encode_dead_letter(*after.dead_lettered, types_));
     if (data_.reached().contains(aggregate_of(after.subject))) fold_again(before.subject.key, after);
     for (const auto& view : system_.views) probes_[view.index].apply(view, before, after);
-    if (after.idempotency) replace_response(after);
+    if (after.idempotency) after.idempotency->is_of_import ? erase_line_checksum(*after.idempotency) : replace_response(after);
     auto body = encode_body(after, types_);
     const bool has_changed = body != encode_body(before, types_);
     if (has_changed && after.intent && now_.get(table::outbox, open_key(after, types_))) plan_.pending.push_back({.ref = after.open_ref()});
@@ -153,6 +154,12 @@ class redaction_planner {
     }
     if (!state) state = context.state->make();
     process::run_step({"erasure", context.name, r.subject.id, r.sequence}, [&] { fold(context, state.get(), r.events); });
+  }
+
+  // The sum of a block, less the checksums of its other lines, would give the erased checksum back.
+  void erase_line_checksum(const idempotency_key& line) {
+    if (const auto key = imported_lines::checksum_key(line); line.fingerprint == 0 && now_.get(table::meta, key))
+      append_change(changes(), {table::meta, key, std::nullopt});
   }
 
   void replace_response(const journal_record& r) {

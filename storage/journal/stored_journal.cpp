@@ -11,6 +11,7 @@
 #include "core/base/process/assertion.hpp"
 #include "core/base/text/program_name.hpp"
 #include "core/encoding/codec.hpp"
+#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/open_records.hpp"
 #include "storage/layout/schedule_marks.hpp"
 #include "storage/write_set.hpp"
@@ -332,6 +333,7 @@ class journal_writer::batch {
       if (const auto entry = tx_->get(table::idempotency, key);
           entry && decode_row_header(decode_idempotency(*entry).row_bytes).sequence == sequence)
         tx_->erase(table::idempotency, key);
+    imported_lines::add(*tx_, imported_);
     for (const auto* const step : last_) step->before_commit(*tx_);
     return std::move(tx_);
   }
@@ -371,7 +373,9 @@ class journal_writer::batch {
         due_ms > 0 ? erase(table::timers, timer_key(due_ms, ref.id)) : erase(table::outbox, outbox_key(ref, log_.types_));
     if (r.scheduled) put(table::meta, schedule_key(r.scheduled->name), schedule_mark{r.scheduled->due, true}.encode());
     const auto context = log_.types_.contexts.at(r.subject.context);
-    if (r.idempotency && step.row.state) {
+    if (r.idempotency && r.idempotency->is_of_import) {
+      imported_.push_back(*r.idempotency);
+    } else if (r.idempotency && step.row.state) {
       wire::writer row;
       encode_subject_row(step, row);
       put(table::idempotency, as_bytes(r.idempotency->key),
@@ -440,7 +444,8 @@ class journal_writer::batch {
   const std::vector<std::uint64_t> counters_before_;
   std::map<collection_id, std::int64_t> rows_added_;
   std::vector<std::pair<std::string, std::uint64_t>> forgotten_;  // idempotency keys, and the record that each answers for
-  std::vector<const commit_item*> last_;                          // those with before_commit
+  std::vector<idempotency_key> imported_;
+  std::vector<const commit_item*> last_;  // those with before_commit
   bool has_records_ = false;
 };
 

@@ -34,6 +34,7 @@ enum part : std::uint8_t {
   part_asker_span = 16,
   part_answer = 17,
   part_participants = 18,
+  part_import_line = 19,
 };
 
 void put_context(wire::writer& out, std::uint16_t context, const type_catalog& types) { out.varint(to_number(types.contexts.at(context))); }
@@ -363,6 +364,7 @@ void read_part(journal_record& r, std::uint8_t which, wire::reader& in, const be
     }
     case part_intent: r.intent = read_intent(in, by, types); break;
     case part_idempotency: r.idempotency = read_key(in); break;
+    case part_import_line: r.idempotency.emplace(read_key(in)).is_of_import = true; break;
     case part_dead_lettered: r.dead_lettered = decode_dead_letter(in.bytes(), types); break;
     case part_dead_letters_removed: r.dead_letters_removed.push_back(in.varint()); break;
     case part_arrived_from: r.arrived_from = static_cast<shard_id>(in.varint()); break;
@@ -470,7 +472,7 @@ void encode_body(const journal_record& r, wire::writer& out, const type_catalog&
     put_message_id(out, id);
   }
   if (r.intent) put_intent(tagged(part_intent), *r.intent, own, types);
-  if (r.idempotency) put_key(tagged(part_idempotency), *r.idempotency);
+  if (r.idempotency) put_key(tagged(r.idempotency->is_of_import ? part_import_line : part_idempotency), *r.idempotency);
   if (r.dead_lettered) tagged(part_dead_lettered).bytes(encode_dead_letter(*r.dead_lettered, types));
   for (const auto id : r.dead_letters_removed) tagged(part_dead_letters_removed).varint(id);
   if (r.arrived_from) tagged(part_arrived_from).varint(*r.arrived_from);

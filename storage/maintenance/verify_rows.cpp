@@ -3,6 +3,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "core/encoding/codec.hpp"
+#include "storage/layout/imported_lines.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/maintenance/verify_parts.hpp"
 #include "storage/states/refold.hpp"
@@ -138,6 +139,10 @@ class aggregates_check final : public rows_check {
   }
 
   void check_idempotency(const aggregate& a, const journal_record& r) {
+    if (r.idempotency->is_of_import) {
+      if (!imported_lines::contains(in_.now, *r.idempotency)) in_.fault("The line of " + place_of(r) + " is not marked as imported.");
+      return;
+    }
     const auto stored = in_.now.get(table::idempotency, as_bytes(r.idempotency->key));
     const auto of = "The idempotency key of " + place_of(r);
     if (!stored) {

@@ -12,6 +12,7 @@
 #include "storage/kv/memory/memory_store.hpp"
 #include "testkit/service_requests.hpp"
 #include "testkit/sim/checks.hpp"
+#include "testkit/sim/simulated_import.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 
 namespace crema::sim {
@@ -156,6 +157,24 @@ std::string driven_layout::send(const asked& request) {
   if (!x->answer) return "no response";
   const auto status = std::to_string(x->answer->status);
   return x->answer->status >= 500 ? status : status + " " + without_times_and_pseudonyms(x->answer->body);
+}
+
+void driven_layout::import_lines(const workload& s, violations& found) {
+  constexpr std::size_t first_request = 1'000'000'000;  // beyond those of the clients
+  constexpr std::int64_t time_limit_ms = 60'000;
+  auto unsigned_workload = s;
+  unsigned_workload.uses_tokens = false;  // this API asks for none
+  simulated_import sender(unsigned_workload, 1, found);
+  for (const auto began = now(); !sender.has_ended();) {
+    if (now().ms - began.ms > time_limit_ms)
+      return found.add("the import does not get beyond line ", sender.next_line(), ": ", sender.last_failure());
+    const auto line = sender.next_line();
+    if (std::exchange(request_, first_request + line) != first_request + line) allocations_.clear();
+    sender.take_step(&*api_);
+    run_until_idle();
+    sender.take_step(nullptr);
+    if (sender.next_line() == line) run_until({now().ms + 1});
+  }
 }
 
 // Pauses grow, so that retries get their turns, and a month takes few steps.

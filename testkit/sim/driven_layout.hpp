@@ -30,6 +30,8 @@ class driven_layout {
 
   /// "201 {…}". The body of a server error is left out, as it names the cause, and so are times of day.
   std::string send(const asked& request);
+  /// Imports the workload's lines one by one, so that each gets the same numbers in every layout.
+  void import_lines(const workload& s, violations& found);
   /// When the last request was decided. A chain that crosses shards may have to run again a moment later.
   timestamp decided_at() const noexcept { return decided_at_; }
   /// Lets time pass, with all timers and the actions of external services.

@@ -67,10 +67,15 @@ class layout_comparer {
   }
 
  private:
+  void begin(driven_layout& layout) {
+    layout.run_until({layout.now().ms + recovery_ms});
+    if (!workload_.imported.empty()) layout.import_lines(workload_, out_.found);
+  }
+
   final_contents lead() {
     driven_layout layout(workload_, split_, shards_, seed_, numbers_, false, out_.found);
     horizon_ = {layout.now().ms + workload_.timers_run_for.value_or(std::chrono::years(1)).count()};
-    layout.run_until({layout.now().ms + recovery_ms});
+    begin(layout);
     const auto commands = workload_.opening.size() + compared_commands;
     for (std::size_t i = 0; i < commands + last_timers; ++i) {
       testing::rng random(seed_ * 1'000'003 + i);  // its own, so that a run can shrink
@@ -92,7 +97,7 @@ class layout_comparer {
 
   final_contents follow() {
     driven_layout layout(workload_, workload_.declare(), 1, seed_, numbers_, true, out_.found);
-    layout.run_until({layout.now().ms + recovery_ms});
+    begin(layout);
     for (const auto& step : steps_) {
       if (!step.down.empty()) layout.begin_outage(step.down);
       layout.run_until(step.decided_at);

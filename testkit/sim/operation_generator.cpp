@@ -25,6 +25,7 @@ std::vector<std::string> collections_that_number(const context_declaration& want
       collections.push_back(c.resource->collection);
       continue;
     }
+    if (!c.import_only.empty()) collections.push_back(c.resource->collection);
     if (c.key_of || c.parent) continue;
     for (const auto& p : system.policies)
       if (p.receiver == c.index) add(system.recorder_of(*p.event));

@@ -24,6 +24,8 @@ class simulated_clients {
   bool hear(std::int64_t now_ms);
   /// Clients abandon requests that timed out or lost their connection.
   void time_out_requests(std::int64_t now_ms);
+  /// Tells the clients of an aggregate that none of them has created.
+  void learn_of(const std::string& collection, std::uint64_t id) { known_.made[collection].push_back(id); }
   /// After a restore, no earlier response proves anything.
   void forget_responses();
   /// From now on, clients only retry unanswered requests.

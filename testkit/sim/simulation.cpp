@@ -17,6 +17,7 @@
 #include "testkit/sim/fault_driver.hpp"
 #include "testkit/sim/serializability.hpp"
 #include "testkit/sim/simulated_clients.hpp"
+#include "testkit/sim/simulated_import.hpp"
 #include "testkit/sim/sites/node_steps.hpp"
 #include "testkit/sim/sites/site.hpp"
 #include "testkit/sim/tokens.hpp"
@@ -48,7 +49,8 @@ enum class stream : std::uint64_t {
   limits,
   services,
   lies,
-  restore
+  restore,
+  importing
 };
 std::uint64_t seed_of(std::uint64_t seed, stream s) { return seed * 0x9E3779B97F4A7C15ULL + static_cast<std::uint64_t>(s); }
 
@@ -178,7 +180,8 @@ class seeded_run {
       site_ = make_site();
       began_ms_ = site_->now_ms();
       fault_driver fault_driver(plan_.faults, *site_, external_world_);
-      live(fault_driver);
+      if (!workload_.imported.empty()) run_import();
+      if (out_.found.none()) live(fault_driver);
       out_.fired_faults = fault_driver.fired_faults();
       site_->add_cross_shard_asks(out_.cross_shard_asks);
       out_.conflicts = decisions_.conflicts(system_);
@@ -189,6 +192,40 @@ class seeded_run {
   }
 
  private:
+  // In a run with faults, all nodes crash up to twice, each time a few steps after the import has reached the batch of a random line.
+  void run_import() {
+    constexpr std::uint64_t batch_lines_max = 300, steps_to_crash_max = 200;
+    // site::restart() needs a cluster that has all its members.
+    for (auto lacks = site_->why_not_converged(); !lacks.empty() && !lacks.ends_with(timers_wait); lacks = site_->why_not_converged()) {
+      if (++out_.steps > rest_steps_max) return out_.found.add("the system does not become ready for the import: ", lacks);
+      site_->take_step(some_time());
+    }
+    rng random(seed_of(plan_.seed, stream::importing));
+    const auto batch_lines = 1 + random.below(batch_lines_max);
+    auto& sender = import_.emplace(workload_, batch_lines, out_.found);
+    const auto lines = static_cast<std::uint64_t>(std::ranges::count(workload_.imported, '\n')) + 1;
+    auto crashes_left = plan_.faults.empty() ? 0 : random.below(3);
+    auto crash_line = random.below(lines), steps_to_crash = random.below(steps_to_crash_max);
+    for (std::uint64_t reached = 0, stalled = 0; !sender.has_ended() || site_->acting().size() < shards_; ++out_.steps) {
+      if (std::exchange(reached, sender.next_line()) != sender.next_line()) stalled = 0;
+      if (++stalled > rest_steps_max) return out_.found.add("the import does not get beyond line ", reached, ": ", sender.last_failure());
+      const auto facades = site_->facades();
+      sender.take_step(facades.empty() || !random.one_in(8) ? nullptr : facades[random.below(facades.size())]);
+      if (crashes_left > 0 && sender.next_line() + batch_lines > crash_line && steps_to_crash-- == 0) {
+        site_->restart();
+        --crashes_left;
+        crash_line = random.below(lines);
+        steps_to_crash = random.below(steps_to_crash_max);
+      }
+      external_world_.take_step([this] { return site_->facades(); });
+      site_->take_step(some_time());
+    }
+    for (auto* const shard : site_->acting())
+      for (const auto& r : read_journal(*shard->disk(), shard->system()))
+        if (!r.events.empty() && r.version == r.events.size())
+          simulated_clients_.learn_of(system_.contexts[r.subject.context].resource->collection, r.subject.id);
+  }
+
   void live(fault_driver& fault_driver) {
     const auto stretch = plan_.stretch * (plan_.is_on_cluster() || plan_.splits ? shards_ : 1);  // each shard takes steps
     for (std::uint64_t step = 0; step < steps * stretch; ++step) {
@@ -347,6 +384,7 @@ class seeded_run {
       });
     }
     check_exchanges(simulated_clients_.exchanges(), out_.found);
+    if (import_ && !end.is_restored) import_->check(end);
     check_serializable(end, decisions_, out_.found);
     if (!end.is_restored)
       for (const auto check : {check_shown_rows, check_shown_feed}) check(end, simulated_clients_.exchanges(), out_.found);
@@ -395,6 +433,7 @@ class seeded_run {
   std::optional<stale_reads> stale_reads_;  // of a canary
   rng schedule_;
   simulated_clients simulated_clients_;
+  std::optional<simulated_import> import_;
   std::int64_t began_ms_ = 0;                  // by the site's clock
   std::optional<std::int64_t> timers_end_ms_;  // by the site's clock
   std::unique_ptr<site> site_;                 // declared after the clients, whose requests it may still hold

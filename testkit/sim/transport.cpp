@@ -44,7 +44,9 @@ transport::transport(system_facade& facade, const actors::clock& time, std::uint
       time_(time),
       systems_(settings_, {{.prefix = "", .facade = &facade, .webhooks = std::move(webhooks)}}),
       id_state_(seed) {
-  systems_.handle_other_nodes([](const std::function<void()>& work) { work(); });
+  systems_.handle_other_nodes([open = std::weak_ptr(open_token_)](const std::function<void()>& work) {
+    if (!open.expired()) work();
+  });
   systems_.run_later_by([this](std::int64_t delay_ms, auto work) { delayed_.emplace(time_.steady_ms() + delay_ms, std::move(work)); });
 }
 
@@ -56,6 +58,7 @@ transport::~transport() { close(); }
 
 void transport::close() {
   if (std::exchange(is_closed_, true)) return;
+  open_token_.reset();
   systems_.handle_other_nodes({});
   for (const auto& x : open_) x->cut = true;
 }

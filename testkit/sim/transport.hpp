@@ -70,6 +70,7 @@ class transport {
   std::vector<exchange_ptr> open_;
   std::multimap<std::int64_t, std::function<void(std::int64_t)>> delayed_;  // by the steady clock
   bool is_closed_ = false;
+  std::shared_ptr<bool> open_token_ = std::make_shared<bool>();  // until close(); work may be handed in after the transport has gone
 };
 
 }  // namespace crema::sim

@@ -74,6 +74,7 @@ struct workload {
   /// An event that an external service causes, and whose loss is costly, such as a payment. Most restores aim at one.
   const record_type* costly_event = nullptr;
   rule_canaries canaries = {};
+  std::string imported = {};  ///< JSON lines, which are imported before all requests
 };
 
 }  // namespace crema::sim

@@ -43,6 +43,8 @@ def parameters_for(sample, path, item):
     values = {"id": id_of(row["_links"]["self"]["href"])} if row else {}
     if path == "/actuator/traces/{id}":
         values["id"] = sample.node.get("/actuator/traces").json()["spans"][0]["traceId"]
+    if path == "/actuator/imports/{name}":
+        values["name"] = "orders.jsonl"
     # Respectively: not enabled; a standalone node; not JSON; no issuer is configured.
     if path.startswith(("/actuator/faults", "/actuator/cluster", "/problems/", "/session/")):
         return None

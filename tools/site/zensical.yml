@@ -67,6 +67,7 @@ nav:
           - docs/access.md
           - docs/operate/proxies.md
           - docs/operate/backup.md
+          - docs/import.md
           - docs/erasure.md
           - docs/operate/upgrade.md
           - docs/cluster.md

@@ -77,6 +77,10 @@ class simulation {
   /// Runs only the run that a failure has printed. It is the same run as long as the declaration and Crema's version are the same.
   simulation& replay(std::string run);
 
+  /// Each run first imports this file of JSON lines, as `crema import` does. The nodes crash meanwhile, and each line must take effect
+  /// exactly once. Then the clients begin, and know the imported aggregates. Keep the file small, because every run imports it.
+  simulation& starts_from(const std::string& file);
+
   /// Each seed takes one of these values for one of the system's own settings. Other settings have their defaults.
   simulation& setting(std::string name, std::initializer_list<setting_value> one_of);
   /// The currency of the money in generated commands. By default, each field's example decides.

@@ -106,6 +106,7 @@ TEST_CASE("cli: a flag overrides its environment variable in every command") {
       ++asking;
       if (help.find("\n  --unknown") != std::string::npos) words.emplace_back("--unknown");  // calls resolve needs a result
       if (words.front() == "forget") words.emplace_back("--list");
+      if (words.front() == "import") words.back() = "/proc/self/exe";  // any file that exists
       if (words.back() == "drop" || words.back() == "replay") words.emplace_back("--all");
       CHECK_THAT(crema(words).err, Contains("No crema answers at http://127.0.0.1:1 "));
       canned_node node("400 Bad Request", "{}");

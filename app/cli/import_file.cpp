@@ -1,0 +1,248 @@
+#include "app/cli/import_file.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <limits>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <ostream>
+#include <thread>
+#include <utility>
+
+#include <crema/text.hpp>
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
+#include "core/import/import_line.hpp"
+#include "core/import/line_id.hpp"
+
+namespace crema::cli {
+
+namespace {
+
+// Reads a file line by line, in bounded memory.
+class line_reader {
+ public:
+  explicit line_reader(const std::filesystem::path& file) : file_(file), in_(file, std::ios::binary), buffer_(import_batch_bytes_max) {
+    if (!in_) throw command_failed(file.string() + " cannot be opened; check its permissions.");
+  }
+
+  /// False at the end of the file.
+  bool next() {
+    in_.getline(buffer_.data(), std::ssize(buffer_));
+    if (in_.bad()) throw command_failed(file_.string() + " cannot be read after line " + std::to_string(number) + ".");
+    if (in_.gcount() == 0) return false;
+    ++number;
+    is_too_long = in_.fail();
+    std::string_view all(buffer_.data(), static_cast<std::size_t>(in_.gcount()) - (in_.good() ? 1 : 0));
+    text = take_import_line(all);
+    if (!is_too_long) return true;
+    in_.clear();
+    in_.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
+    return true;
+  }
+
+  std::uint64_t number = 0;
+  std::string_view text;
+  bool is_too_long = false;  ///< `text` is only its beginning
+
+ private:
+  const std::filesystem::path& file_;
+  std::ifstream in_;
+  std::vector<char> buffer_;
+};
+
+// The lines that the node has imported under one name.
+class finished_lines {
+ public:
+  explicit finished_lines(const nlohmann::json& report) {
+    for (const auto& b : array_at(report, "blocks")) {
+      const auto checksum = number_from<std::uint64_t>(text_at(b, "checksum"));
+      blocks_[b.at("firstLine").get<std::uint64_t>()].push_back({b.at("imported").get<std::string>(), checksum});
+    }
+  }
+
+  /// Whether the line is done. If so, it counts towards the checksums that changed_lines() compares.
+  bool visit(std::uint64_t number, std::string_view text) {
+    auto after = blocks_.upper_bound(number);
+    if (after == blocks_.begin()) return false;
+    auto& [first, of_shards] = *--after;
+    bool is_done = false;
+    for (auto& block : of_shards) {
+      if (!block.has(number - first)) continue;
+      is_done = true;
+      block.sum_in_file += checksum_of_line(number, text);
+    }
+    return is_done;
+  }
+
+  /// After one visit of each line: the first and the last line of the first block that differs from the file.
+  std::optional<std::pair<std::uint64_t, std::uint64_t>> changed_lines() const {
+    for (const auto& [first, of_shards] : blocks_)
+      for (const auto& block : of_shards)
+        if (block.checksum && *block.checksum != block.sum_in_file) return std::pair(first, first + block.size() - 1);
+    return std::nullopt;
+  }
+
+ private:
+  struct block_of_shard {
+    std::string hex_bits;
+    std::optional<std::uint64_t> checksum;
+    std::uint64_t sum_in_file = 0;
+
+    std::uint64_t size() const { return hex_bits.size() / 2 * 8; }
+    bool has(std::uint64_t at) const {
+      return at < size() && (hex_digit(hex_bits[at / 8 * 2 + (at % 8 < 4 ? 1 : 0)]) >> (at % 4) & 1) != 0;
+    }
+  };
+  std::map<std::uint64_t, std::vector<block_of_shard>> blocks_;  // by their first line
+};
+
+class file_import {
+ public:
+  file_import(const remote& node, const std::filesystem::path& file, std::string name, std::ostream& progress)
+      : node_(node),
+        file_(file),
+        name_(std::move(name)),
+        target_("/actuator/imports/" + encoded(name_)),
+        progress_(progress),
+        finished_(node.fetch(target_)) {
+    node.require_all_shards();
+  }
+
+  // Reads the whole file before anything is sent, so that a mistake in its last line leaves the system as it was.
+  void check(const system_declaration& system) {
+    constexpr std::uint64_t shown_max = 20;
+    std::string mistakes;
+    std::uint64_t count = 0;
+    for (line_reader line(file_); line.next();) {
+      if (line.text.empty() && !line.is_too_long) continue;
+      ++total_;
+      if (finished_.visit(line.number, line.text))
+        ++done_before_;
+      else if (const auto why = mistake_in(line, system); why && ++count <= shown_max)
+        mistakes += describe(line.number, *why) + "\n";
+      if (is_time_to_report()) progress_ << "Checked " << line.number << " lines." << std::endl;
+    }
+    if (const auto changed = finished_.changed_lines())
+      throw command_failed("Lines " + std::to_string(changed->first) + " to " + std::to_string(changed->second) + " of " + file_.string() +
+                           " differ from the lines that were imported under the name " + in_quotes(name_) +
+                           ". Nothing was changed.\nTo resume that import, keep its imported lines as they were, with the same line "
+                           "numbers. To import other data, give them another name with --name.");
+    if (count > shown_max) mistakes += "There are " + std::to_string(count - shown_max) + " more bad lines.\n";
+    if (count > 0) throw command_failed(mistakes + "Nothing was changed. Correct the file, and repeat the command.");
+  }
+
+  int send() {
+    std::string batch;
+    std::uint64_t first = 0, commands = 0;
+    const auto flush = [&] {
+      if (commands > 0) send_batch(first, batch);
+      batch.clear();
+      sent_ += std::exchange(commands, 0);
+      if (is_time_to_report()) progress_ << "Imported " << done_before_ + sent_ << " of " << total_ << " lines." << std::endl;
+    };
+    for (line_reader line(file_); line.next();) {
+      const auto text = finished_.visit(line.number, line.text) ? std::string_view() : line.text;
+      if (commands == batch_commands_max || batch.size() + text.size() + 1 > import_batch_bytes_max) flush();
+      if (batch.empty() && text.empty()) continue;
+      if (batch.empty()) first = line.number;
+      batch.append(text).push_back('\n');  // an empty line keeps the numbers of the following lines
+      if (!text.empty()) ++commands;
+    }
+    flush();
+    return node_.print({{"name", name_}, {"imported", sent_}, {"skipped", done_before_}}, [&](const nlohmann::json&) {
+      node_.out << "The import " << in_quotes(name_) << " is complete. Lines imported: " << sent_ << ".";
+      if (done_before_ > 0) node_.out << " Lines that were imported before: " << done_before_ << ".";
+      node_.out << '\n';
+    });
+  }
+
+ private:
+  using clock = std::chrono::steady_clock;
+
+  static constexpr std::uint64_t batch_commands_max = 4096;
+  // Enough for a batch in which every line waits for the commit of the line before it.
+  static constexpr std::chrono::seconds batch_time_limit{600};
+  // For a node that is busy or has no leader. It begins again with each line that is imported.
+  static constexpr std::chrono::seconds patience{60};
+  static constexpr std::chrono::milliseconds pause_min{20}, pause_max{2000};
+  static constexpr std::chrono::seconds report_every{1};
+  static constexpr const char* how_to_resume = "Repeat the command to resume; no line is imported twice.";
+
+  static std::optional<std::string> mistake_in(const line_reader& line, const system_declaration& system) {
+    if (line.is_too_long)
+      return "The line is longer than " + std::to_string(import_batch_bytes_max - 1) + " bytes; split it into several commands.";
+    const auto read = read_import_line(system, line.text);
+    return read ? std::nullopt : std::optional(reason_of(read.why()));
+  }
+
+  std::string describe(std::uint64_t number, const std::string& why) const {
+    return file_.string() + ":" + std::to_string(number) + ": " + one_line(why, long_text);
+  }
+
+  bool is_time_to_report() {
+    const auto now = clock::now();
+    if (now < next_report_) return false;
+    next_report_ = now + report_every;
+    return true;
+  }
+
+  // A batch that is sent again changes nothing twice, so every doubt is resolved by a retry.
+  void send_batch(std::uint64_t first, const std::string& lines) {
+    auto pause = pause_min;
+    for (auto give_up_at = clock::now() + patience;; pause = std::min(2 * pause, pause_max)) {
+      const auto outcome = post(first, lines);
+      const auto& stopped = member_at(outcome, "stopped");
+      if (stopped.is_null()) return;
+      const auto why = describe(stopped.at("line").get<std::uint64_t>(), text_at(stopped, "detail", long_text));
+      if (member_at(stopped, "retryable") != true)
+        throw command_failed(why + "\nAll earlier lines are imported, and perhaps some later ones. Correct this line, or make it empty. " +
+                             how_to_resume);
+      if (outcome.value("imported", 0) > 0) {
+        give_up_at = clock::now() + patience;
+        pause = pause_min;
+      }
+      if (clock::now() >= give_up_at) throw command_failed(why + "\n" + how_to_resume);
+      if (is_time_to_report()) progress_ << "Trying again: " << why << std::endl;
+      std::this_thread::sleep_for(pause);
+    }
+  }
+
+  nlohmann::json post(std::uint64_t first, const std::string& lines) const try {
+    auto r = node_.request("POST", target_ + "/lines?firstLine=" + std::to_string(first), lines, batch_time_limit);
+    r.content_type = "application/octet-stream";
+    const auto answer = node_.send(std::move(r));
+    if (answer.status != 429 && answer.status != 503) return node_.document_of(answer);
+    return {{"stopped", {{"line", first}, {"detail", text_at(json_or_discarded(answer.body), "detail", long_text)}, {"retryable", true}}}};
+  } catch (const unreachable& e) { throw unreachable(e.what() + std::string("\n") + how_to_resume); }
+
+  const remote& node_;
+  const std::filesystem::path& file_;
+  const std::string name_, target_;
+  std::ostream& progress_;
+  finished_lines finished_;
+  std::uint64_t total_ = 0, done_before_ = 0, sent_ = 0;  // lines that have a command
+  clock::time_point next_report_ = clock::now() + report_every;
+};
+
+}  // namespace
+
+int import_file(const remote& node, const std::vector<system_declaration>& systems, const std::filesystem::path& file, std::string name,
+                std::ostream& progress) {
+  if (!std::filesystem::is_regular_file(file))
+    throw usage_error(file.string() + " is not a regular file. An import reads its lines twice, so write them to a file first.");
+  if (name.empty()) name = file.filename().string();
+  if (name == "." || name == ".." || name.find('/') != std::string::npos)
+    throw usage_error("--name " + name + ": must be like the name of a file, without a slash");
+  const auto served = text_at(node.fetch("/actuator/info"), "system");
+  const auto system = std::ranges::find(systems, served, &system_declaration::name);
+  if (system == systems.end())
+    throw command_failed("The node serves " + in_quotes(served) + ", which this program does not declare. Use the node's own program.");
+  file_import all(node, file, std::move(name), progress);
+  all.check(*system);
+  return all.send();
+}
+
+}  // namespace crema::cli

@@ -1,0 +1,116 @@
+#include "core/import/import_line.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <crema/text.hpp>
+#include "core/base/text/text.hpp"
+#include "core/encoding/json.hpp"
+
+namespace crema {
+
+namespace {
+
+// The parser's messages are written for HTTP requests.
+rejection about_line(rejection why) {
+  if (constexpr std::string_view body = "The body"; why.detail.starts_with(body)) why.detail.replace(0, body.size(), "The line");
+  return why;
+}
+
+bool has_verb(const context_declaration& c, const record_type& command, bool creates) {
+  return std::ranges::any_of(c.resource->verbs, [&](const auto& v) { return v.command == &command && (v.on == verb::create) == creates; });
+}
+
+// Other commands are steps of a transaction or a saga. On their own, they would break what the system promises.
+bool is_importable(const context_declaration& c, const record_type& command) {
+  return c.is_import_only(command) || has_verb(c, command, true) || has_verb(c, command, false);
+}
+
+result<std::pair<const context_declaration*, const record_type*>> importable_named(const system_declaration& system,
+                                                                                   std::string_view name) {
+  for (const auto& c : system.contexts)
+    for (const auto& handler : c.commands) {
+      if (handler.type->name != name) continue;
+      if (is_importable(c, *handler.type)) return std::pair(&c, handler.type);
+      return rejection::invalid("command", "command: no client can send " + in_quotes(name) +
+                                               ", so it cannot be imported; declare a command with for_import_only<…>().");
+    }
+  std::vector<std::string_view> names;
+  for (const auto& c : system.contexts)
+    for (const auto& handler : c.commands)
+      if (is_importable(c, *handler.type)) names.push_back(handler.type->name);
+  auto why = "command: " + in_quotes(system.name) + " has no command " + in_quotes(name) + ".";
+  if (const auto meant = nearest(name, names); !meant.empty()) why += " Did you mean " + in_quotes(meant) + "?";
+  return rejection::invalid("command", std::move(why));
+}
+
+bool needs_no_id(const context_declaration& c, const record_type& command) {
+  if (c.key_of) return std::ranges::count(c.keyed_commands, &command) > 0;
+  if (!c.is_import_only(command)) return has_verb(c, command, true);
+  if (c.placement_hash && !c.parent) return std::ranges::count(c.placed_commands, &command) > 0;
+  return c.allocates_numbers();  // any other context takes its numbers from messages, with which a new number could collide
+}
+
+result<std::optional<std::uint64_t>> receiver_in(const json_node& line, const context_declaration& c, const record_type& command) {
+  const auto* const sent = line.find("id");
+  if (sent == nullptr || sent->is(json_kind::null)) {
+    if (needs_no_id(c, command)) return std::optional<std::uint64_t>();
+    return rejection::invalid("id", "id: " + in_quotes(command.name) + " needs the number of its " + c.resource->singular + ".");
+  }
+  const auto id = sent->is(json_kind::integer) ? number_from<std::uint64_t>(sent->text) : std::nullopt;
+  if (!id || *id == 0 || *id > import_number_max)
+    return rejection::invalid("id", "id: a number from 1 to " + std::to_string(import_number_max) + " is expected.");
+  if (c.is_import_only(command) || has_verb(c, command, false)) return id;
+  return rejection::invalid(
+      "id", "id: the node assigns the number for " + in_quotes(command.name) + "; leave it out, or use a command that is for import only.");
+}
+
+}  // namespace
+
+std::string_view take_import_line(std::string_view& text) noexcept {
+  auto line = text.substr(0, text.find('\n'));
+  text.remove_prefix(std::min(text.size(), line.size() + 1));
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  return trimmed(line);
+}
+
+result<command_request> read_import_line(const system_declaration& system, std::string_view text) {
+  const auto parsed = parse_json(text);
+  if (!parsed) return about_line(parsed.why());
+  const auto& line = parsed->root;
+  const auto* const name = line.is(json_kind::object) ? line.find("command") : nullptr;
+  if (name == nullptr || !name->is(json_kind::string))
+    return rejection::invalid("command", R"(command: a line must be an object such as {"command": "NAME", "fields": {…}}.)");
+  for (const auto& member : line.items)
+    if (member.name != "command" && member.name != "id" && member.name != "fields")
+      return rejection::invalid(std::string(member.name),
+                                in_quotes(member.name) + ": a line has only command, id and fields; move it into fields.");
+  const auto named = importable_named(system, name->text);
+  if (!named) return named.why();
+  const auto [context, type] = *named;
+  const auto id = receiver_in(line, *context, *type);
+  if (!id) return id.why();
+
+  const json_node no_fields{json_kind::object};
+  const auto* const fields = line.find("fields");
+  if (fields != nullptr && !fields->is(json_kind::object)) return rejection::invalid("fields", "fields: an object is expected.");
+  auto made = read_record(*type, *type, fields != nullptr ? *fields : no_fields, {});
+  if (!made) return made.why();
+  auto canonical = system.formats.canonical(std::move(made->first));
+  if (!canonical) return canonical.why();
+
+  command_request request;
+  request.context = context->index;
+  request.id = *id;
+  request.command = std::move(*canonical);
+  return request;
+}
+
+std::string reason_of(const rejection& why) {
+  return why.detail.find(why.field) == std::string::npos ? why.field + ": " + why.detail : why.detail;
+}
+
+}  // namespace crema

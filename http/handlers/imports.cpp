@@ -1,0 +1,194 @@
+// /actuator/imports: the node's side of `crema import` (docs/adr/0166). Each line of a batch becomes one command on the path that all
+// requests take. The node that gets the batch keeps nothing beyond the request: the shards know which lines are done.
+#include <algorithm>
+#include <atomic>
+#include <bit>
+#include <deque>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <unordered_set>
+
+#include "core/base/process/step.hpp"
+#include "core/import/import_line.hpp"
+#include "core/import/line_id.hpp"
+#include "http/handlers/handlers.hpp"
+
+namespace crema::http {
+
+namespace {
+
+// Sends its lines in rounds, and waits for all answers of a round, so that the lines of a round share their commits. A round has lines of
+// one command, each for another aggregate. So a line comes after the earlier lines of other commands, and of its own aggregate.
+//
+// One thread at a time runs it: between two rounds, a thread that may block. During a round, each answer writes only its own line.
+class import_batch : public std::enable_shared_from_this<import_batch> {
+ public:
+  import_batch(const site& s, std::function<void(make_response)> done) : site_(s), run_slowly_(s.run_slowly), done_(std::move(done)) {}
+
+  void start(line_id first, std::string_view body) {
+    for (auto id = first; !body.empty() && !stop_; ++id.number)
+      if (const auto text = take_import_line(body); !text.empty()) add(id, text);
+    send_rounds();
+  }
+
+ private:
+  // Half of the default of runtime.queueAbove, so that other clients need not queue behind an import.
+  static constexpr std::size_t round_lines_max = 256;
+  // How far a round looks for lines of other aggregates. It bounds the work of a round where many lines name one aggregate.
+  static constexpr std::size_t window_lines_max = 4 * round_lines_max;
+
+  struct line {
+    std::uint64_t number = 0;
+    command_request request;
+    std::string receiver;  // its number or key; empty: a new aggregate
+    bool is_sent = false, was_done_before = false;
+    std::optional<rejection> refused = {};
+  };
+  struct stop {
+    std::uint64_t line = 0;
+    rejection why;
+  };
+
+  static bool is_busy(const rejection& why) { return why.kind == rejection_kind::overloaded || why.kind == rejection_kind::timed_out; }
+  static bool is_unavailable(const rejection& why) {
+    return why.kind == rejection_kind::stopped || why.kind == rejection_kind::outcome_unknown;
+  }
+
+  void add(line_id id, std::string_view text) {
+    auto request = read_import_line(site_.facade.system(), text);
+    if (!request) {
+      stop_ = stop{id.number, request.why()};
+      return;
+    }
+    const auto& key = request->idempotency.emplace(id.to_key(text));
+    // Each line is a conversation of its own. Random ids would cost the journal more than the key, which it compresses.
+    request->trace.trace_id = key.key;
+    request->trace.span_id = std::bit_cast<decltype(trace_context::span_id)>(id.number);
+    request->trace.sampled = false;  // an import would push all other spans out of the ring
+    request->principal = principal(principal_kind::node_operator);
+    request->time_limit = std::chrono::milliseconds(site_.settings.request_time_limit_ms);
+    auto receiver = receiver_of(*request, id);
+    pending_.push_back({id.number, std::move(*request), std::move(receiver)});
+  }
+
+  std::string receiver_of(const command_request& r, line_id id) const {
+    const auto& context = site_.facade.system().contexts[r.context];
+    if (r.id) return std::to_string(*r.id);
+    if (!context.key_of) return {};
+    try {
+      const process::step_label step{r.command.type().name, context.name, 0, process::mix(id.import_id, id.number), r.sender};
+      return process::run_step(step, [&] { return context.key_of(r.command); });
+    } catch (const std::exception&) { return {}; }  // its shard computes the key again, and reports the failure
+  }
+
+  // A loop, and not a recursion, for rounds that are answered at once.
+  void send_rounds() {
+    while (!pending_.empty()) {
+      if (site_.is_draining) {
+        interrupt(rejection::stopped("The node is stopping."));
+        break;
+      }
+      if (!send_round()) return;
+      conclude_round();
+    }
+    respond();
+  }
+
+  // Returns whether all answers are there already. Otherwise the last answer continues.
+  bool send_round() {
+    // A line without an id may reach, or take the number of, an aggregate that another line names by its id.
+    const auto kind_of = [](const line& l) { return std::pair(&l.request.command.type(), l.request.id.has_value()); };
+    std::unordered_set<std::string_view> receivers;
+    std::size_t sent = 0;
+    unanswered_ = 1;  // for this function
+    for (window_ = 0; window_ < std::min(pending_.size(), window_lines_max) && sent < round_lines_max; ++window_) {
+      auto& next = pending_[window_];
+      if (kind_of(next) != kind_of(pending_.front())) break;
+      next.is_sent = next.receiver.empty() || receivers.insert(next.receiver).second;
+      if (!next.is_sent) continue;
+      ++sent;
+      ++unanswered_;
+      send(next);
+    }
+    return --unanswered_ == 0;
+  }
+
+  void send(line& l) {
+    const auto on_answer = [self = shared_from_this(), &l](command_response answer) {
+      l.refused = std::move(answer.refused);
+      l.was_done_before = answer.replayed;
+      if (--self->unanswered_ > 0) return;
+      self->run_slowly_([self] {
+        self->conclude_round();
+        self->send_rounds();
+      });
+    };
+    try {
+      site_.facade.ask(l.request, on_answer);
+    } catch (const std::exception& e) { on_answer({rejection::internal(e.what()), {}, false}); }
+  }
+
+  // A line that met a busy node stays for the next round, as long as the rounds make progress.
+  void conclude_round() {
+    const auto window_end = pending_.begin() + static_cast<std::ptrdiff_t>(window_);
+    std::optional<rejection> busy, unavailable;
+    bool has_progress = false;
+    for (auto l = pending_.begin(); l != window_end; ++l) {
+      if (!l->is_sent) continue;
+      if (l->refused && is_busy(*l->refused)) {
+        if (!busy) busy = l->refused;
+      } else if (l->refused && is_unavailable(*l->refused)) {
+        if (!unavailable) unavailable = l->refused;
+      } else {
+        has_progress = true;
+        if (!l->refused) ++(l->was_done_before ? skipped_ : imported_);
+        if (l->refused && (!stop_ || l->number < stop_->line)) stop_ = stop{l->number, *l->refused};
+      }
+    }
+    pending_.erase(std::remove_if(pending_.begin(), window_end, [](const line& l) { return l.is_sent && !l.refused; }), window_end);
+    while (stop_ && !pending_.empty() && pending_.back().number >= stop_->line) pending_.pop_back();
+    if (!pending_.empty() && (unavailable || !has_progress)) interrupt(unavailable ? *unavailable : *busy);
+  }
+
+  void interrupt(rejection why) {
+    stop_ = stop{pending_.front().number, std::move(why)};
+    pending_.clear();
+  }
+
+  // Every line before the stop is done.
+  void respond() const {
+    nlohmann::json outcome{{"imported", imported_}, {"skipped", skipped_}};
+    if (stop_)
+      outcome["stopped"] = {
+          {"line", stop_->line}, {"detail", reason_of(stop_->why)}, {"retryable", is_busy(stop_->why) || is_unavailable(stop_->why)}};
+    done_([outcome = std::move(outcome)](const request&) { return json_document(outcome); });
+  }
+
+  const site& site_;
+  const decltype(site::run_slowly) run_slowly_;  // a copy, since an answer may come after the server has stopped
+  const std::function<void(make_response)> done_;
+  std::deque<line> pending_;  // in the order of the file
+  std::size_t window_ = 0;    // the present round has only lines before this position
+  std::atomic<std::size_t> unanswered_ = 0;
+  std::uint64_t imported_ = 0, skipped_ = 0;
+  std::optional<stop> stop_;
+};
+
+}  // namespace
+
+action show_import(const site& s, const call_ptr& c) {
+  return background_plan{[&s, report = "imports/" + (*c)[2]] { return json_document(s.shard().inspect(report)); }};
+}
+
+action import_lines(const site& s, const call_ptr& c) {
+  const auto* const given = c->target.parameter("firstLine");
+  const line_id first{id_of_import((*c)[2]), given == nullptr ? 1 : parse_number(*given).value_or(0)};
+  if (first.number == 0 || first.number > import_number_max)
+    return render(bad_parameter("firstLine", "a number from 1 to " + std::to_string(import_number_max) + " is expected."), c->r);
+  const auto start = [&s, first, body = std::make_shared<const std::string>(c->r.body)](std::function<void(make_response)> done) {
+    std::make_shared<import_batch>(s, std::move(done))->start(first, *body);
+  };
+  return operation_plan{start, true};
+}
+
+}  // namespace crema::http
