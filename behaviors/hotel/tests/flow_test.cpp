@@ -67,10 +67,14 @@ TEST_CASE("hotel: given the alarm is stopped, when stays are booked and canceled
 TEST_CASE("hotel: given faults and failing chains, then the invariants hold for any number of shards") {
   auto workload = sim::workload_of("hotel");
   workload.declare = [] { return with_failing_chain<place_booking>(hotel()); };
-  // Some bookings name no guest or no host, and some share their bookId.
-  workload.next = [next = workload.next](rng& random, const sim::client_knowledge& known) {
+  // Some bookings name no guest or no host, and some share their bookId. A random date seldom lies within a stay, so most changes
+  // shorten the latest booking to one night.
+  workload.next = [next = workload.next, last_start = std::make_shared<int>()](rng& random, const sim::client_knowledge& known) {
     auto operation = next(random, known);
+    if (const auto made = known.made.find("books"); operation.verb == http::method::patch && made != known.made.end() && !random.one_in(4))
+      return sim::client_operation{operation.verb, "/books/" + std::to_string(made->second.back()), {{"endDate", *last_start + 1}}};
     if (operation.verb != http::method::post) return operation;
+    *last_start = operation.body.at("startDate");
     operation.body["roomId"] = known.some("rooms", random);
     for (const auto* field : {"guestId", "hostId"})
       if (random.one_in(4)) operation.body.erase(field);
