@@ -218,6 +218,10 @@ entity::progress entity::reply_with_collection(delivery_ptr& d) {
 // The command has its lock. A rejection is an answer like any other: the transaction may depend on it, so it takes a shared lock, too.
 entity::progress entity::conclude(delivery_ptr& d, decision_ptr& so_far, result<outcome>& decided, value next, const lock_view& seen,
                                   timestamp at) {
+  // A fenced aggregate can be read, also by an ask. A rejection would rest on its doubtful state as much as a step would.
+  if (d->is<delivery::ask>() && !(decided && changes_nothing(decided)))
+    if (auto ruling = shared_.open_items.rule_on(*d, who_.id); ruling.is == open_item_guard::ruling::action::reject)
+      decided = rejection{rejection_kind::fenced, std::move(ruling.why), {}};
   const bool records_rejection = decided && so_far && so_far->rejected;
   if (auto why = decided && !records_rejection ? checks().postcondition(*d, *decided, next) : std::nullopt) {
     if (d->is_durable()) throw std::length_error(why->detail);  // it has no caller to refuse, so it becomes a dead letter

@@ -591,6 +591,7 @@ class partition_supervisor : public base_actor {
   // Returns false, and leaves the delivery, if the aggregate may have it. No message overtakes those that still wait for a settlement.
   bool intercept_by_open_item(delivery_ptr& d, std::uint64_t id) {
     using enum open_item_guard::ruling::action;
+    if (d->is<delivery::ask>()) return false;  // it may only read, which the aggregate knows once it has decided
     const auto ruling = shared_.entities.open_items.rule_on(*d, id);
     if (ruling.is == reject)
       shared_.dispatcher.refuse(*d, {rejection_kind::fenced, ruling.why, {}});

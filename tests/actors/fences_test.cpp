@@ -34,6 +34,8 @@ struct moment {
 struct account : state<"account", amount> {};
 struct open_account : command<"open_account", amount> {};
 struct add : command<"add", amount> {};
+/// Adding or subtracting this amount changes nothing.
+constexpr std::int64_t only_reads = 999;
 struct balance_set : event<"BalanceSet", amount> {};
 
 /// It asks the payee first, and then the payer.
@@ -57,7 +59,10 @@ constexpr std::int64_t delayed_amount = 7;
 struct receive : command<"receive", amount, moment> {};
 
 result<outcome> decide(const account&, const open_account& c, const given&) { return record_event<balance_set>(c); }
-result<outcome> decide(const account& s, const add& c, const given&) { return record_event<balance_set>(amount{s.amount + c.amount}); }
+result<outcome> decide(const account& s, const add& c, const given&) {
+  if (c.amount == only_reads || c.amount == -only_reads) return nothing();
+  return record_event<balance_set>(amount{s.amount + c.amount});
+}
 result<outcome> decide(const account& s, const receive& c, const given&) { return record_event<balance_set>(amount{s.amount + c.amount}); }
 result<outcome> decide(const transfer&, const make_transfer& c, const given& g) {
   if (g.replies.empty()) return ask<add>(amount{c.amount}).at(c.payee);
@@ -198,6 +203,8 @@ TEST_CASE("fences: given lost steps, then the item shows what survives, and its 
   b.crash();
   b.wait(1s);
   CHECK_THAT(b.deposit(b.ann).value().detail, Contains(account_name(b.ann)) && Contains("open item mandate/1"));
+  b.order(b.ann, b.bob, only_reads);
+  CHECK(b.rows<transfer>("transfer").size() == 2);
   b.order(b.bob, 0, 5);      // a message to a fenced account
   b.order(b.ann, b.cat, 9);  // a message whose transaction asks one
   b.wait(60s, 1s);
