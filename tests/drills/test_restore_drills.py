@@ -1,6 +1,7 @@
 """Clusters and microservices whose data are lost, damaged or reverted, and come back."""
 
 import contextlib
+import itertools
 import re
 import shutil
 import uuid
@@ -12,6 +13,8 @@ from crema import await_backup, barrier, books_balance, id_of, order_body, run, 
 from losses import await_open_items
 from lost_changes import reverting
 from microservices import Microservices
+
+NEW_CUSTOMERS = itertools.count()
 
 
 @pytest.fixture
@@ -64,8 +67,9 @@ def write_off(door):
     return {name for item in items for name in item["aggregates"]}
 
 
-def place_again(door, phone="01012345678"):
+def place_again(door, phone=None):
     """A recovered shard refuses requests until the others have answered it."""
+    phone = phone or f"0109{next(NEW_CUSTOMERS):07}"  # the sale of an earlier customer may be fenced
     key = {"Idempotency-Key": str(uuid.uuid4())}
     answer = answered(lambda: door.post("/orders", json=order_body(phone), headers=key))
     assert answer.status_code == 201, answer.text
