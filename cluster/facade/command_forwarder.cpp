@@ -121,7 +121,7 @@ void command_forwarder::execute(shard_facade& actors, const forwarded_command& c
   const auto& origin = respond.origin();
   request.time_limit = std::chrono::milliseconds(origin.time_left_ms);
   if (origin.needs_key && !request.idempotency) request.idempotency = key_of(origin);
-  const bool may_lack_key = command.request.idempotency && !actors.ready();  // as a shard does that is being recovered
+  const bool may_lack_key = command.request.idempotency && !actors.ready();  // a shard that is recovering may have lost the key
   actors.ask(std::move(request), [weak = weak_from_this(), may_lack_key, respond = std::move(respond)](command_response a) {
     if (const auto self = lost_its_leader(a) ? weak.lock() : nullptr; self && !self->is_serving_in(respond.origin().term))
       return respond.decline(completion_of(a.refused));

@@ -29,7 +29,7 @@ struct shard_source {
   std::uint64_t term = 0, index = 0;          ///< of its last commit; only a replica has a term
   std::vector<std::uint64_t> replaces = {};   ///< once it is chosen: the histories of the other sources
   std::vector<std::string> held_back = {};    ///< of a backup: its last commits, which `data` has and its data file lacks
-  /// The journal sequence with which those begin.
+  /// The first journal sequence in `held_back`.
   std::uint64_t first_held_back = std::numeric_limits<std::uint64_t>::max();
 
   bool is_used() const noexcept { return data || !damage.empty(); }

@@ -36,7 +36,7 @@ class partner_shards {
   /// How long it waits for a partner that has a leader. That is longer than any leader defers the start of its actors.
   static constexpr std::chrono::seconds answer_wait_max{15};
 
-  /// So long after a commit, a shard on another node has heard of it, also if the two exchange no other messages.
+  /// A shard greets a partner on another node this long after a commit. That partner can then notice if the commit is lost.
   static constexpr std::chrono::milliseconds witness_delay{1000};
 
   struct ports {
@@ -57,7 +57,7 @@ class partner_shards {
   storage::lineage own();
   /// As storage::numbering_contexts().
   const std::vector<std::uint16_t>& numbering_contexts() const noexcept { return numbering_; }
-  /// Of those.
+  /// The highest number that any of the numbering contexts has allocated.
   std::uint64_t highest_number() const;
   /// On the journal's thread, for each commit.
   void add_to(storage::transaction& commit);

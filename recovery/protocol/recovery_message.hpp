@@ -53,7 +53,7 @@ struct lost_message {
 /// What a part of a partner's journal says about the records that a shard has lost.
 struct recovery_piece {
   std::uint64_t position = 0;                         ///< where the following piece begins
-  std::string entries_after{};                        ///< likewise, among the partner's stored entries
+  std::string entries_after{};                        ///< the last key that was read of the partner's stored entries
   bool has_more = false;                              ///< in either
   std::vector<recovered_verdict> verdicts{};          ///< of the inquiry's `pending` chains, and of committed chains whose roots are lost
   std::vector<lost_message> messages{};               ///< in the order of their sequences

@@ -44,7 +44,7 @@ struct redelivery_is_overdue {
 struct partner_exchange {
   recovery_inquiry inquiry;
   bool has_begun = false, is_open = false, has_more = true;
-  std::deque<lost_message> messages;        // that are not recorded yet
+  std::deque<lost_message> messages;        // received from the partner, and not yet passed to the arrivals
   std::deque<storage::meta_entry> entries;  // for later inquiries, like the verdicts
   std::deque<recovered_verdict> verdicts;
 };
@@ -222,7 +222,7 @@ class shard_recovery : public base_actor {
     send_redelivery();
   }
 
-  // The arrivals drop it while they start.
+  // The arrivals actor drops the batches while it starts, so they are sent again until they are recorded.
   void send_redelivery() {
     constexpr std::chrono::seconds repeat_after{1};
     send_to(shared_.directory.arrivals.get(), *redelivery_);
