@@ -343,8 +343,9 @@ void engine::leave(session* s) {
 }
 
 void engine::announce_end() {
-  draining_.store(true, std::memory_order_release);
+  // Readiness goes DOWN first, so a client that is told to close its connection never finds the node UP afterwards.
   systems.set_draining();
+  draining_.store(true, std::memory_order_release);
 }
 
 void engine::drain(std::function<void()> done) {
