@@ -23,6 +23,7 @@
 namespace crema::actors {
 
 class message_dispatcher;
+struct ask_batch;
 struct chain;
 struct decision_path;
 
@@ -59,7 +60,8 @@ struct delivery {
     std::shared_ptr<std::atomic<std::int64_t>> own_time_since_us = {};
     std::shared_ptr<std::atomic<bool>> has_arrived = {};  ///< shared with the duplicate that a fault has made
     std::shared_ptr<const decision_path> asker = {};
-    bool has_asked = false;  ///< its receiver has asked others for it, so it must not be handled again in this attempt
+    bool has_asked = false;                 ///< its receiver has asked others for it, so it must not be handled again in this attempt
+    std::shared_ptr<ask_batch> batch = {};  ///< set: the delivery stands for these asks, and `to` and `payload` are those of one of them
   };
   /// Durable: consumed by the receiver's record.
   struct message {
@@ -99,6 +101,7 @@ struct delivery {
     static const std::shared_ptr<actors::chain> none;
     return is<ask>() ? as<ask>().chain : none;
   }
+  bool is_batch() const noexcept { return is<ask>() && as<ask>().batch; }
   bool is_replay() const noexcept { return is<request>() && as<request>().replays != 0; }
   bool is_import() const noexcept { return is<request>() && as<request>().idempotency && as<request>().idempotency->is_of_import; }
   std::optional<idempotency_key> idempotency() const { return is<request>() ? as<request>().idempotency : std::nullopt; }

@@ -104,11 +104,19 @@ std::optional<rejection> message_dispatcher::rejection_of_call(const storage::st
   return std::nullopt;
 }
 
+void message_dispatcher::note_sent(delivery& d) {
+  if (d.sent_us != 0) return;
+  d.sent_us = shared_.time.steady_us();
+  ++shared_.contexts[d.to.context].mailbox;
+}
+
+void message_dispatcher::deliver_batch(const caf::actor& entity, delivery_ptr d) {
+  note_sent(*d);
+  send_to(entity, std::move(d));
+}
+
 void message_dispatcher::deliver(delivery_ptr d) {
-  if (d->sent_us == 0) {
-    d->sent_us = shared_.time.steady_us();
-    ++shared_.contexts[d->to.context].mailbox;
-  }
+  note_sent(*d);
   if (shared_.faults.watching() && intercept_in_transit(d)) return;
   hand_over(std::move(d));
 }
@@ -231,10 +239,8 @@ void message_dispatcher::reject_when_durable(delivery& d, rejection why) {
 void message_dispatcher::reply(delivery& d, value answer) {
   if (d.acknowledged) return;
   acknowledge(d);
-  const auto& ask = d.as<delivery::ask>();
-  send_reply(
-      ask.reply_to,
-      {.ask = ask.number, .answer = std::move(answer), .depends_on = d.depends_on, .marked = d.marked, .causes = std::move(d.causes)});
+  auto& ask = d.as<delivery::ask>();
+  send_reply(ask.reply_to, {ask.number, {}, std::move(answer), d.depends_on, d.marked, std::move(d.causes), std::move(ask.batch)});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {
@@ -247,6 +253,7 @@ void message_dispatcher::redeliver(delivery&& d) {
     again->acknowledged = true;
     return;
   }
+  if (again->is_batch()) return reply(*again, {});
   if (++again->returns <= returns_max) return deliver(std::move(again));
   if (!again->is_durable()) return refuse(*again, rejection::failed("The request could not be handled."));
   again->returns = 0;

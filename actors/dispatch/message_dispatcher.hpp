@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/dispatch/ask_reply.hpp"
 #include "actors/dispatch/context_status.hpp"
 #include "actors/dispatch/delivery.hpp"
 #include "actors/dispatch/directory.hpp"
@@ -25,17 +26,6 @@
 #include "storage/layout/record.hpp"
 
 namespace crema::actors {
-
-struct ask_reply {
-  std::uint64_t ask = 0;
-  std::optional<rejection> refused = {};
-  value answer = {};
-  std::uint64_t depends_on = 0;                  ///< see delivery::depends_on
-  bool marked = false;                           ///< see delivery::marked
-  std::vector<storage::record_ref> causes = {};  ///< see delivery::causes
-};
-using ask_reply_ptr = std::shared_ptr<ask_reply>;
-inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }
 
 /// To the `reply_to` of an ask: it waits for another chain, so its receiver is not at work on it.
 struct ask_waits {
@@ -80,6 +70,8 @@ class message_dispatcher {
   void deliver(delivery_ptr d);
   /// Like deliver(), bypassing fault injection.
   void hand_over(delivery_ptr d);
+  /// Delivers a batch of asks to the entity that is to decide it.
+  void deliver_batch(const caf::actor& entity, delivery_ptr d);
   /// Sends a durable message, whose record was appended, to the actor that handles it.
   void dispatch(const storage::stored_message& m);
   /// The same for all messages of a record. Calls go first: the other messages may cause calls to the same receiver, which
@@ -116,6 +108,7 @@ class message_dispatcher {
   bool is_closing() const noexcept { return shared_.closing; }
 
  private:
+  void note_sent(delivery& d);
   bool intercept_in_transit(delivery_ptr& d);
   void reject_when_durable(delivery& d, rejection why);
   std::atomic<std::int64_t>& waiting_in(storage::lane where) const noexcept { return shared_.contexts[where.context].waiting_in(where); }

@@ -10,6 +10,9 @@ entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, identi
   run_in_context(who_.guard.where.context);
 }
 
+entity::entity(caf::actor_config& cfg, const entity_dependencies& shared, std::uint16_t context)
+    : entity(cfg, shared, {0, {}, 0, {{context, 0}, 0}, std::make_shared<entity_gauge>()}, nullptr) {}
+
 caf::behavior entity::make_behavior() {
   return handle(
       [this](become_aggregate& m) {
@@ -17,7 +20,7 @@ caf::behavior entity::make_behavior() {
         who_.key = std::move(m.key);
         receive(std::move(m.first));
       },
-      [this](delivery_ptr& d) { receive(std::move(d)); },
+      [this](delivery_ptr& d) { d->is_batch() ? decide_batch(std::move(d)) : receive(std::move(d)); },
       [this](const ask_reply_ptr& r) {
         on_reply(*r);
         if (blocked_ && !open_) blocked_->must_serve = true;
@@ -61,6 +64,7 @@ void entity::on_exit() {
   if (blocked_ && blocked_->is_published) shared_.transactions.await(*lock_, nullptr, {}, {});
   open_.reset();
   blocked_.reset();
+  release_latch();
   if (!ending_) send_to(supervisor_, entity_ended{who_.id, who_.incarnation});
 }
 
@@ -106,6 +110,7 @@ void entity::go_on() {
 void entity::show_progress() {
   auto& gauge = *who_.gauge;
   if (ending_ || busy_) return;
+  if (!open_ && !blocked_) release_latch();
   const auto waiting = blocked_ ? blocked_->backlog.size() + blocked_->waiting.size() : 0;
   if (open_)
     gauge.step_began_us.store(open_->cause->began_us, std::memory_order_relaxed);
@@ -151,10 +156,12 @@ void entity::enter(delivery& d) {
 // Returns false while an outdated state is being folded again. Each call takes one step of that.
 bool entity::load() {
   auto outdated = blocked_ ? std::move(blocked_->outdated) : nullptr;
-  if (!outdated && shared_.contexts[declaration().index].recorded.may_contain(who_.id)) lock_ = shared_.transactions.find_lock(self());
-  if (lock_) {
-    shared_.transactions.look(*lock_, nullptr, state_);
-  } else {
+  auto& transactions = shared_.transactions;
+  if (!lock_ && transactions.is_asked(declaration().index))
+    lock_ = transactions.make_lock(self(), {}, who_.guard);  // null only if this entity has been replaced, and can record nothing
+  else if (!lock_ && shared_.contexts[declaration().index].recorded.may_contain(who_.id))
+    lock_ = transactions.find_lock(self());
+  if (!lock_ || !lock_->is_loaded) {
     state_loader first(shared_, declaration(), who_.id);
     auto state = (outdated ? *outdated : first).advance(who_.guard);
     if (!state) {
@@ -162,7 +169,9 @@ bool entity::load() {
       return false;
     }
     state_ = std::move(*state);
+    if (lock_) transactions.set_loaded_state(*lock_, state_);
   }
+  if (lock_) transactions.look(*lock_, nullptr, state_);
   who_.gauge->aggregate.was_reactivated = state_.version > 0;
   return true;
 }

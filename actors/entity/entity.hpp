@@ -4,6 +4,8 @@
 // Spawned by its partition supervisor, which sends it all messages except partners' replies. Loads its state row on its first message.
 // Deliveries that conflict with the locks of other transactions wait here. transactions/ has the rules for that.
 //
+// A bulkhead spawns entities, too. Those have no aggregate of their own, and decide batches of asks (entity_batching.cpp).
+//
 // Each stage of a delivery has a file, entity_STAGE.cpp:
 //
 //   entity.cpp ──▶ faults ──▶ deciding ──▶ recording
@@ -21,6 +23,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/dispatch/ask_batch.hpp"
 #include "actors/entity/command_checks.hpp"
 #include "actors/entity/entity_dependencies.hpp"
 #include "actors/entity/thread_share.hpp"
@@ -56,7 +59,7 @@ struct become_aggregate {
 struct retire {};
 /// entity → supervisor: its handler failed on this delivery; the entity terminates.
 struct handler_failed {
-  std::uint64_t id = 0, incarnation = 0;
+  std::uint64_t id = 0, incarnation = 0;  ///< incarnation 0: the entity was deciding a batch
   delivery_ptr with;
   std::string error;
   enum class cause : std::uint8_t {
@@ -80,6 +83,8 @@ class entity : public base_actor {
     std::shared_ptr<entity_gauge> gauge;
   };
   entity(caf::actor_config& cfg, const entity_dependencies& shared, identity who, caf::actor supervisor);
+  /// For batches of asks to this context.
+  entity(caf::actor_config& cfg, const entity_dependencies& shared, std::uint16_t context);
 
   caf::behavior make_behavior() override;
   void on_exit() override;
@@ -87,12 +92,6 @@ class entity : public base_actor {
 
  private:
   using decision_ptr = std::unique_ptr<open_decision>;
-  struct addressed_ask {
-    shard_id shard = 0;
-    storage::address to;
-    value command;
-    bool continues_work = true;  // see delivery::ask
-  };
 
   // Allocated only while a delivery waits.
   struct blocked_state {
@@ -133,6 +132,11 @@ class entity : public base_actor {
   void load_and_decide(delivery_ptr d);
   void stash_delivery(delivery_ptr d);
 
+  // entity_batching.cpp
+  void decide_batch(delivery_ptr d);
+  void decide_entry(delivery_ptr& d, ask_batch::entry& e, std::uint64_t evictions);
+  lock_ptr loaded_lock_of(const storage::address& a, std::uint64_t evictions) const;
+
   // entity_faults.cpp
   void resume_delayed();
   bool intercept_by_fault(delivery_ptr& d);
@@ -152,6 +156,8 @@ class entity : public base_actor {
   void give_up(delivery_ptr d, decision_ptr so_far, const rejection& why);
   void publish_waiting();
   bool has_lock();
+  void take_latch() noexcept;
+  void release_latch() noexcept;
 
   // entity_deciding.cpp
   resume suspend(delivery_ptr d, decision_ptr so_far);
@@ -176,11 +182,16 @@ class entity : public base_actor {
   void lock_for_lookup(delivery_ptr& d, decision_ptr& so_far, lookup_results&& first_lookups, reference_data::reading::need what);
   void validate_remote_reads(delivery_ptr& d, decision_ptr& so_far);
   decision_ptr begin_decision(delivery& d, lookup_results&& lookups);
-  std::int64_t begin_round(open_decision& c, open_decision::round kind, std::size_t asks) const;
+  void begin_round(open_decision& c, open_decision::round kind, std::size_t asks) const;
   std::int64_t deadline_of_asks(const delivery& d, std::int64_t now_ms) const;
-  void send_ask(const delivery& d, open_decision& c, addressed_ask&& what, std::int64_t now_us);
+  bool may_batch(const storage::address& first) const;
+  ask_batch::entry add_question(open_decision& c, storage::address to, value command, std::int64_t now_us);
+  delivery_ptr make_ask(const delivery& d, const open_decision& c, ask_batch::entry&& what, bool continues_work);
+  void send_ask(delivery_ptr ask, shard_id to) const;
   void await_replies(delivery_ptr& d, decision_ptr& so_far);
   void on_reply(ask_reply& r);
+  open_decision::question* open_question(std::uint64_t ask) const noexcept;
+  bool take_reply(open_decision::question& q, ask_reply& r, std::int64_t now_us);
   void fail_decision(decision_ptr failed, rejection why);
   void repeat(delivery_ptr d, const open_decision& aborted);
 
@@ -205,7 +216,7 @@ class entity : public base_actor {
   // entity_spans.cpp
   void record_wait(const delivery& d);
   void record_handled(const delivery& d, bool failed, std::string_view note = {});
-  void record_answered(const delivery& asker, const open_decision::question& q, const ask_reply& r);
+  void record_answered(const delivery& asker, const open_decision::question& q, const ask_reply& r, std::int64_t now_us);
 
   const context_declaration& declaration() const noexcept { return shared_.system.contexts[who_.guard.where.context]; }
   step_builder steps() const noexcept { return {shared_, declaration(), step_}; }
@@ -229,6 +240,8 @@ class entity : public base_actor {
   random_source random_{shared_.random.next()};  // for span ids; a shared source would bounce between cores
   decision_ptr open_;
   std::unique_ptr<blocked_state> blocked_;
+  aggregate_lock* latched_ = nullptr;  // set while this entity has work for an aggregate with a lock
+  ask_batch::entry* entry_ = nullptr;  // set while it decides an entry of a batch
   delivery* current_ = nullptr;        // valid in a step, like the next two
   open_decision* deciding_ = nullptr;  // null before the first ask
   process::step_label step_;

@@ -30,28 +30,62 @@ void entity::send_asks(delivery_ptr& d, decision_ptr& so_far, lookup_results&& f
   const bool continues_work = !d->is<delivery::request>() || !c.replies.empty();
   c.replies.resize(c.replies.size() + o.asks.size());
   c.if_rejected = std::move(o.if_rejected);
-  const auto now_us = begin_round(c, open_decision::round::rule, o.asks.size());
-  for (auto to = receivers.begin(); auto& request : o.asks) {
-    const auto shard = shared_.locations.shard_of(*to, request.command, !request.to);
-    send_ask(*d, c, {shard, std::move(*to++), std::move(request.command), continues_work}, now_us);
+  begin_round(c, open_decision::round::rule, o.asks.size());
+  const auto now_us = shared_.time.steady_us();
+  const auto here = shared_.settings.place.shard;
+  std::vector<std::pair<std::uint16_t, std::shared_ptr<ask_batch>>> batches;  // by context; null: it takes none
+  for (std::size_t i = 0; i < o.asks.size(); ++i) {
+    auto& request = o.asks[i];
+    const auto shard = shared_.locations.shard_of(receivers[i], request.command, !request.to);
+    auto ask = add_question(c, std::move(receivers[i]), std::move(request.command), now_us);
+    auto batch = std::ranges::find(batches, ask.to.context, [](const auto& b) { return b.first; });
+    if (shard == here && batch == batches.end())
+      batch = batches.emplace(batch, ask.to.context, may_batch(ask.to) ? std::make_shared<ask_batch>() : nullptr);
+    if (shard != here || !batch->second) {
+      send_ask(make_ask(*d, c, std::move(ask), continues_work), shard);
+      continue;
+    }
+    auto& entries = batch->second->entries;
+    if (entries.size() == 1) entries.reserve(1 + o.asks.size() - i);
+    entries.push_back(std::move(ask));
+  }
+  for (auto& [context, batch] : batches) {
+    if (!batch) continue;
+    batch->continues_work = continues_work;
+    auto ask = make_ask(*d, c, ask_batch::entry(batch->entries.front()), continues_work);
+    ask->as<delivery::ask>().batch = std::move(batch);
+    send_to(shared_.directory.bulkhead(context).get(), std::move(ask));  // without a bulkhead, the batch returns undecided
   }
   await_replies(d, so_far);
 }
 
+// Whether the asks of this round to a context form a batch. `first` is the receiver of the first ask.
+bool entity::may_batch(const storage::address& first) const {
+  const auto& context = shared_.contexts[first.context];
+  if (first.key.empty() && !context.recorded.may_contain(first.id)) return false;  // a new aggregate is likely to get messages soon
+  if (context.outbox.load() > 0) return false;                                     // an ask must not overtake a message in a mailbox
+  return !shared_.faults.watching() && context.settings.slow_max.count() <= 0;     // these delay or crash an aggregate's own actor
+}
+
 void entity::lock_for_lookup(delivery_ptr& d, decision_ptr& so_far, lookup_results&& first_lookups, reference_data::reading::need what) {
   if (!so_far) so_far = begin_decision(*d, std::move(first_lookups));
-  const auto now_us = begin_round(*so_far, open_decision::round::lookup, 1);
-  send_ask(*d, *so_far, {*what.lock_in, {what.context, 0, {}}, value::of(what.request)}, now_us);
-  so_far->lookups.of(what.context).locked_shards |= std::uint64_t{1} << *what.lock_in;
+  auto& c = *so_far;
+  begin_round(c, open_decision::round::lookup, 1);
+  auto ask = add_question(c, {what.context, 0, {}}, value::of(what.request), shared_.time.steady_us());
+  send_ask(make_ask(*d, c, std::move(ask), true), *what.lock_in);
+  c.lookups.of(what.context).locked_shards |= std::uint64_t{1} << *what.lock_in;
   await_replies(d, so_far);
 }
 
 // The coordinator has all its locks now. If each shard still has its shared locks after this moment, they were all held at this moment.
 void entity::validate_remote_reads(delivery_ptr& d, decision_ptr& so_far) {
-  const auto reads = shared_.transactions.remote_reads_of(*so_far->chain);
-  const auto now_us = begin_round(*so_far, open_decision::round::validation, reads.size());
-  for (const auto& read : reads)
-    send_ask(*d, *so_far, {read.shard, {read.context, 0, {}}, value::of(validate_reads{read.participation})}, now_us);
+  auto& c = *so_far;
+  const auto reads = shared_.transactions.remote_reads_of(*c.chain);
+  begin_round(c, open_decision::round::validation, reads.size());
+  for (const auto& read : reads) {
+    auto ask = add_question(c, {read.context, 0, {}}, value::of(validate_reads{read.participation}), shared_.time.steady_us());
+    send_ask(make_ask(*d, c, std::move(ask), true), read.shard);
+  }
   await_replies(d, so_far);
 }
 
@@ -72,12 +106,12 @@ entity::decision_ptr entity::begin_decision(delivery& d, lookup_results&& lookup
   return made;
 }
 
-// Returns the present time.
-std::int64_t entity::begin_round(open_decision& c, open_decision::round kind, std::size_t asks) const {
+void entity::begin_round(open_decision& c, open_decision::round kind, std::size_t asks) const {
   c.present = kind;
   c.questions.clear();
   c.questions.reserve(asks);
-  return shared_.time.steady_us();
+  c.first_ask = asks_ + 1;
+  c.answered = 0;
 }
 
 std::int64_t entity::deadline_of_asks(const delivery& d, std::int64_t now_ms) const {
@@ -85,9 +119,15 @@ std::int64_t entity::deadline_of_asks(const delivery& d, std::int64_t now_ms) co
   return d.deadline_ms != 0 ? std::min(limit_ms, d.deadline_ms) : limit_ms;
 }
 
-void entity::send_ask(const delivery& d, open_decision& c, addressed_ask&& what, std::int64_t now_us) {
+ask_batch::entry entity::add_question(open_decision& c, storage::address to, value command, std::int64_t now_us) {
+  c.questions.push_back({++asks_, new_span_id(random_), command_name(command), to.context, to.id, now_us});
+  return {asks_, std::move(to), std::move(command), {}, c.questions.back().span_id};
+}
+
+// `continues_work`: see delivery::ask. The time limit counts from the beginning of the round.
+delivery_ptr entity::make_ask(const delivery& d, const open_decision& c, ask_batch::entry&& what, bool continues_work) {
   auto a = std::make_shared<delivery>(
-      shared_.dispatcher, delivery::ask{this, ++asks_, c.chain, c.path->last.span, what.continues_work, step_.identity, {}, {}, c.path});
+      shared_.dispatcher, delivery::ask{this, what.ask, c.chain, c.path->last.span, continues_work, step_.identity, {}, {}, c.path});
   a->to = std::move(what.to);
   a->from = self();
   a->payload = std::move(what.command);
@@ -97,14 +137,16 @@ void entity::send_ask(const delivery& d, open_decision& c, addressed_ask&& what,
   a->sender = d.sender;
   a->locks_lookups = d.locks_lookups;
   a->trace = own_span_;
-  a->trace.span_id = new_span_id(random_);
-  a->deadline_ms = deadline_of_asks(d, now_us / 1000);
-  if (!what.continues_work) a->client = d.client;
-  c.questions.push_back({asks_, a->trace.span_id, command_name(a->payload), a->to.context, a->to.id, now_us});
-  if (what.shard != shared_.settings.place.shard)
-    return send_to(shared_.directory.ask_client.get(), outgoing_ask(std::move(a), what.shard));
-  if (const auto bulkhead = shared_.directory.bulkhead(a->to.context).get()) return send_to(bulkhead, std::move(a));
-  shared_.dispatcher.deliver(std::move(a));
+  a->trace.span_id = what.span_id;
+  a->deadline_ms = deadline_of_asks(d, c.questions.front().began_us / 1000);
+  if (!continues_work) a->client = d.client;
+  return a;
+}
+
+void entity::send_ask(delivery_ptr ask, shard_id to) const {
+  if (to != shared_.settings.place.shard) return send_to(shared_.directory.ask_client.get(), outgoing_ask(std::move(ask), to));
+  if (const auto bulkhead = shared_.directory.bulkhead(ask->to.context).get()) return send_to(bulkhead, std::move(ask));
+  shared_.dispatcher.deliver(std::move(ask));
 }
 
 void entity::await_replies(delivery_ptr& d, decision_ptr& so_far) {
@@ -113,29 +155,55 @@ void entity::await_replies(delivery_ptr& d, decision_ptr& so_far) {
   open_ = std::move(so_far);
 }
 
-// The first ask that a rule rejects gives the response, in whichever order the replies arrive.
+// Null if the ask's transaction has failed, or its reply no longer counts.
+open_decision::question* entity::open_question(std::uint64_t ask) const noexcept {
+  if (!open_ || ask < open_->first_ask || ask - open_->first_ask >= open_->questions.size()) return nullptr;
+  auto& q = open_->questions[ask - open_->first_ask];
+  return q.ask == ask ? &q : nullptr;
+}
+
 void entity::on_reply(ask_reply& r) {
-  if (!open_) return;  // its chain has failed
+  auto* const first = open_question(r.ask);
+  if (first == nullptr) return;
+  enter(*open_->cause);
+  const auto now_us = shared_.time.steady_us();
+  if (!r.batch && !take_reply(*first, r, now_us)) return;
+  for (auto& e : r.batch ? std::span(r.batch->entries) : std::span<ask_batch::entry>()) {
+    auto* const q = open_question(e.ask);
+    if (q == nullptr) break;
+    if (!e.reply)
+      send_ask(make_ask(*open_->cause, *open_, std::move(e), r.batch->continues_work), shared_.settings.place.shard);
+    else if (!take_reply(*q, *e.reply, now_us))
+      return;
+  }
   auto& c = *open_;
-  const auto at = std::ranges::find(c.questions, r.ask, &open_decision::question::ask);
-  if (at == c.questions.end()) return;
-  enter(*c.cause);
-  record_answered(*c.cause, *at, r);
-  at->ask = 0;
+  while (c.answered < c.questions.size() && c.questions[c.answered].ask == 0) ++c.answered;
+  if (c.answered < c.questions.size()) return;
+  if (c.cause->is<delivery::ask>()) c.cause->start_own_time(now_us);
+  continue_decision();
+}
+
+// The first ask that a rule rejects gives the response, in whichever order the replies arrive. Returns false if the decision has failed.
+bool entity::take_reply(open_decision::question& q, ask_reply& r, std::int64_t now_us) {
+  auto& c = *open_;
+  const auto position = static_cast<std::size_t>(&q - c.questions.data());
+  record_answered(*c.cause, q, r, now_us);
+  q.ask = 0;
   c.cause->depends_on = std::max(c.cause->depends_on, r.depends_on);
-  if (r.refused && is_operational_error(r.refused->kind)) return fail_decision(std::move(open_), *r.refused);
+  if (r.refused && is_operational_error(r.refused->kind)) {
+    fail_decision(std::move(open_), *r.refused);
+    return false;
+  }
   if (r.refused) {
     c.rejected = std::move(r.refused);
-    c.questions.erase(at, c.questions.end());
+    c.questions.resize(position);
   } else if (c.present == open_decision::round::lookup) {
-    c.lookups.of(at->context).add(*r.answer.as<collection_contents>());
+    c.lookups.of(q.context).add(*r.answer.as<collection_contents>());
   } else if (c.present == open_decision::round::rule && !c.rejected) {
     for (const auto& cause : r.causes) c.cause->causes.push_back(cause);
-    *(c.replies.end() - (c.questions.end() - at)) = std::move(r.answer);
+    c.replies[c.replies.size() - c.questions.size() + position] = std::move(r.answer);
   }
-  if (std::ranges::any_of(c.questions, [](const auto& q) { return q.ask != 0; })) return;
-  if (c.cause->is<delivery::ask>()) c.cause->start_own_time(shared_.time.steady_us());
-  continue_decision();
+  return true;
 }
 
 // For a decision that cannot be concluded, because an ask got no answer, or its transaction has ended.

@@ -84,6 +84,7 @@ bool entity::may_overlap(const delivery& d) const {
 
 // Only the decision tells which lock an ask needs, so its rule runs first. A decision that must wait is discarded.
 entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, blocked_attempt& blocked) {
+  take_latch();
   const auto rules = steps();
   const lock_check::surroundings here{lock_.get(), open_.get(), has_waiting() && !so_far ? &blocked_->waiting : nullptr};
   lock_check check(shared_.transactions, rules, here, *d, so_far ? so_far->chain.get() : d->chain().get(), state_);
@@ -115,9 +116,11 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bl
   auto decided = run_rule(*d, so_far.get(), inputs);
   if (references.was_used()) d->has_looked_up = true;
   const auto need = references.needs();
+  const bool asks = need || (decided && !decided->asks.empty());
+  if (entry_ != nullptr && (asks || references.failure())) return progress::must_wait;  // only the aggregate's own actor can wait
   if (need ? !need->lock_in : references.failure().has_value()) return await_reference_data(d, so_far, references);
 
-  if (need || (decided && !decided->asks.empty())) {
+  if (asks) {
     if (!check.may_run(lock_mode::exclusive)) return must_wait();
     if (so_far && so_far->is_shrinking()) return progress::must_repeat;
     need ? lock_for_lookup(d, so_far, std::move(first_lookups), *need)
@@ -230,7 +233,7 @@ entity::progress entity::conclude(delivery_ptr& d, decision_ptr& so_far, result<
   const bool is_answer = decided || !is_operational_error(decided.why().kind);
   if (is_answer && d->chain() && (!decided || changes_nothing(decided))) {
     if (!has_lock()) return progress::done;
-    if (!shared_.transactions.add_read(std::make_shared<const read_lock>(read_of(*d, decided, at)))) return progress::outdated;
+    if (!shared_.transactions.add_read(std::make_shared<const read_lock>(read_of(*d, decided, at)), this)) return progress::outdated;
   }
   if (is_answer && so_far && so_far->root_of != nullptr && !so_far->is_shrinking() && so_far->chain->has_remote_reads) {
     validate_remote_reads(d, so_far);

@@ -65,7 +65,7 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
     if (!has_lock()) return progress::done;
     step.request.deferrable = true;
     intent pending{lock_, std::move(step), may_overlap(*d) && !d->as<delivery::ask>().has_asked ? d->payload : value()};
-    return shared_.transactions.add(*of, std::move(pending), seen) ? reply(*d, std::move(answer)) : progress::outdated;
+    return shared_.transactions.add(*of, std::move(pending), seen, this) ? reply(*d, std::move(answer)) : progress::outdated;
   }
 
   // A client may be waiting for a call's result, or for a pending aggregate.
@@ -83,7 +83,10 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
 
 entity::progress entity::reply(delivery& d, value answer) {
   depend_on_own_records(d);
-  shared_.dispatcher.reply(d, std::move(answer));
+  if (entry_ != nullptr)
+    entry_->reply = {entry_->ask, {}, std::move(answer), d.depends_on, d.marked, std::move(d.causes)};
+  else
+    shared_.dispatcher.reply(d, std::move(answer));
   record_handled(d, false);
   return progress::done;
 }

@@ -15,7 +15,8 @@ void entity::report_failure(delivery_ptr d, const std::string& error, handler_fa
   shared_.spans.mark(mark_kind::crash, *d,
                      is == handler_failed::cause::partner_unavailable ? "a partner was unavailable" : "its handler failed");
   ending_ = true;
-  send_to(supervisor_, handler_failed{who_.id, who_.incarnation, std::move(d), error, is});
+  send_to(supervisor_ ? supervisor_ : shared_.directory.partition(who_.guard.where).get(),
+          handler_failed{who_.id, who_.incarnation, std::move(d), error, is});
   quit(caf::sec::runtime_error);
 }
 
@@ -57,7 +58,10 @@ void entity::refuse(const delivery_ptr& d, rejection why) {
       return answer_sender(*d, *handler, why);
   if (d->is_durable()) return store_dead_letter(*d, why);
   depend_on_own_records(*d);
-  shared_.dispatcher.refuse(*d, std::move(why));
+  if (entry_ != nullptr)
+    entry_->reply = {entry_->ask, std::move(why), {}, d->depends_on};
+  else
+    shared_.dispatcher.refuse(*d, std::move(why));
 }
 
 }  // namespace crema::actors

@@ -26,13 +26,13 @@ void entity::record_handled(const delivery& d, bool failed, std::string_view not
                         d.marked});
 }
 
-void entity::record_answered(const delivery& asker, const open_decision::question& q, const ask_reply& r) {
+void entity::record_answered(const delivery& asker, const open_decision::question& q, const ask_reply& r, std::int64_t now_us) {
   auto own = asker.trace;
   own.span_id = q.span_id;
   const bool failed = r.refused && is_operational_error(r.refused->kind);
   if (failed) shared_.spans.mark(mark_kind::refusal, q.what, {q.context, q.id, {}}, own, r.refused->detail);
   const auto note = r.refused ? name_of(r.refused->kind) : std::string_view();
-  shared_.spans.record({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, 0, failed, note, {}, r.marked});
+  shared_.spans.record({"ask", q.what, q.context, q.id, own, own_span_.span_id, q.began_us, now_us, failed, note, {}, r.marked});
 }
 
 }  // namespace crema::actors

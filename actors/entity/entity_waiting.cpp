@@ -126,11 +126,22 @@ void entity::publish_waiting() {
 
 // Makes one if there is none. Returns false if this entity has been replaced, and terminates it.
 bool entity::has_lock() {
-  if (!lock_) lock_ = shared_.transactions.make_lock(self(), state_, who_.guard);
+  if (lock_) return true;
+  lock_ = shared_.transactions.make_lock(self(), state_, who_.guard);
+  take_latch();
   if (lock_) return true;
   ending_ = true;
   quit();
   return false;
+}
+
+// The entity of a batch has taken the latch already, if it was free.
+void entity::take_latch() noexcept {
+  if (lock_ && entry_ == nullptr) (latched_ = lock_.get())->latch.take(this);
+}
+
+void entity::release_latch() noexcept {
+  if (latched_ != nullptr) std::exchange(latched_, nullptr)->latch.release(this);
 }
 
 }  // namespace crema::actors

@@ -22,7 +22,6 @@
 #include "core/base/process/backoff.hpp"
 #include "core/base/telemetry/log.hpp"
 #include "core/base/text/program_name.hpp"
-#include "storage/layout/layout.hpp"
 
 namespace crema::actors {
 
@@ -81,17 +80,11 @@ class active_entities {
   /// Resolves `to` to an aggregate number, and allocates one for a new key. Throws if the index cannot be read.
   std::uint64_t id_of(const storage::address& to) {
     if (to.key.empty()) return to.id;
-    for (const auto* const ids : {&stored_ids_, &ids_by_key_})
-      if (const auto known = ids->find(to.key); known != ids->end()) return known->second;
+    if (const auto known = ids_by_key_.find(to.key); known != ids_by_key_.end()) return known->second;
     // Before the index: a lock lasts until the index has its key, or its chain aborts.
     if (const auto lock = shared_.entities.transactions.find_lock(to)) return ids_by_key_[to.key] = lock->subject.id;
-    const auto key = storage::unique_key(context_.id, to.key);
-    std::optional<std::uint64_t> stored;
-    if (shared_.store.may_contain(storage::table::index, key))
-      stored = storage::read_number(*shared_.store.read(), storage::table::index, key);
-    if (!stored) return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(context_, shared_.settings, to.key);
-    if (make_room_in(stored_ids_)) stored_ids_[to.key] = *stored;
-    return *stored;
+    if (const auto stored = stored_id_of_key(shared_.store, context_, to.key)) return *stored;
+    return ids_by_key_[to.key] = shared_.contexts[context_.index].allocate_id(context_, shared_.settings, to.key);
   }
 
   bool contains(std::uint64_t id) const { return slots_.contains(id); }
@@ -175,13 +168,11 @@ class active_entities {
       if (context != context_.index) continue;
       if (const auto at = slots_.find(id); at != slots_.end()) passivate_or_requeue(at->second);
       if (contains(id)) return false;
-      cached_.erase(id);
     }
-    return !shared_.entities.transactions.has_lock_among(suspended.aggregates, guard_.where);
+    return shared_.entities.transactions.evict(suspended.aggregates, guard_.where);
   }
   bool empty() const noexcept { return by_use_.empty(); }
   void clear_cached_keys() {
-    stored_ids_.clear();
     erase_if(ids_by_key_, [this](const auto& known) { return !contains(known.second); });
   }
 
@@ -205,7 +196,7 @@ class active_entities {
       passivate_or_requeue(longest_unused);
     }
     count_active();
-    if (by_use_.empty()) cached_ = decltype(cached_)();
+    if (guard_.where.partition == 0) shared_.entities.transactions.sweep_cache(context_.index);
   }
 
  private:
@@ -244,20 +235,13 @@ class active_entities {
 
   void to_the_back(place p) { by_use_.splice(by_use_.end(), by_use_, p); }
 
-  // Clears a full cache. Returns false if caching is disabled.
-  template <class Map>
-  bool make_room_in(Map& cache) const {
-    const auto entries_max = shared_.settings.cached_max / shared_.settings.partitions;
-    if (cache.size() == entries_max) cache.clear();
-    return entries_max > 0;
-  }
-
   place activate(std::uint64_t id, const std::string& key) {
     const auto [at, fresh] = slots_.try_emplace(id);
     if (!fresh) return at->second;
     const auto p = at->second = by_use_.emplace(by_use_.end());
     p->id = id;
     p->key = key;
+    if (!key.empty()) ids_by_key_.try_emplace(key, id);
     // Try two per activation, so that the count shrinks even if some cannot be passivated.
     for (int looked = 0; looked < 2 && too_many_active() && by_use_.size() > 1; ++looked) passivate_or_requeue(by_use_.begin());
     count_active();
@@ -278,10 +262,6 @@ class active_entities {
       s.by.knows_aggregate = false;
     }
     s.finished_at_start = s.by.sent;
-    if (const auto cached = cached_.find(s.id); cached != cached_.end()) {
-      s.by.gauge->aggregate = std::move(cached->second);
-      cached_.erase(cached);
-    }
     if (const auto waiting = std::exchange(s.waiting, nullptr))
       for (auto& d : *waiting) {
         shared_.entities.spans.mark(mark_kind::restart, *d);
@@ -357,9 +337,10 @@ class active_entities {
   void passivate_or_requeue(place p) {
     if (!is_idle(*p)) return touch(p);
     // Most aggregates are never needed again. One that has come back once will probably do so again.
-    if (auto state = std::exchange(p->by.gauge->aggregate, {}); state.was_reactivated && make_room_in(cached_)) {
-      const bool is_new = cached_.emplace(p->id, std::move(state)).second;
-      assert_that(is_new, "an active aggregate has no cached state");
+    if (auto [state, lock, was_reactivated] = std::exchange(p->by.gauge->aggregate, {}); was_reactivated) {
+      auto& transactions = shared_.entities.transactions;
+      if (!lock) lock = transactions.make_lock({context_.index, p->id, p->key}, state, guard_);
+      if (lock) transactions.keep(lock);
     }
     p->by.gauge->last_step_us.store(-1, std::memory_order_relaxed);
     if (pooled_.size() < pooled_max)
@@ -377,9 +358,7 @@ class active_entities {
   const fence guard_;
   std::list<slot> by_use_;                                             // least recently used first
   boost::unordered_flat_map<std::uint64_t, place> slots_;              // by number
-  id_map ids_by_key_;                                                  // of active ones whose key may not be in the index yet
-  id_map stored_ids_;                                                  // cached from the index; only an erasure changes a key's number
-  boost::unordered_flat_map<std::uint64_t, loaded_aggregate> cached_;  // of passivated ones
+  id_map ids_by_key_;  // of the active ones, and of new keys
   std::int64_t counted_ = 0;                                           // the slot count last reported to the node
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
@@ -614,8 +593,8 @@ class partition_supervisor : public base_actor {
   }
 
   void on_handler_failed(handler_failed& m) {
-    if (!entities_.is_current(m.id, m.incarnation)) return;
     auto& d = *m.with;
+    if (m.incarnation != 0 && !entities_.is_current(m.id, m.incarnation)) return;
     telemetry::log(telemetry::level::warn, "a handler failed",
                    {{"aggregate", context_.name + "/" + std::to_string(m.id)},
                     {"message", std::string(command_name(d.payload))},
@@ -630,7 +609,7 @@ class partition_supervisor : public base_actor {
     } else {
       dead_letter(d, m.error);
     }
-    restart_later(m.id, is_given_up);
+    if (m.incarnation != 0) restart_later(m.id, is_given_up);
   }
 
   void restart_later(std::uint64_t id, bool is_given_up) {

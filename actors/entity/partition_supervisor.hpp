@@ -1,7 +1,7 @@
 // Routes messages to aggregates, and restarts failed ones. Each partition of a context has one supervisor. It owns no business data, so it
 // can be restarted without loss.
 //
-// Every message to an aggregate comes through here, so that there is one writer for each. A failed aggregate restarts from its
+// Every message to an aggregate's actor comes through here, so that each has at most one. A failed aggregate restarts from its
 // durable state with a back-off and gets the message again; a message that fails too often goes to the dead letters. A request or an ask
 // that its aggregate could not finish in time is refused.
 #pragma once

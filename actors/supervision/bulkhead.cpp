@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <caf/send.hpp>
 #include <limits>
 #include <map>
 #include <memory>
@@ -28,6 +29,7 @@ struct check_deadlines {
 };
 struct take_over {};
 constexpr milliseconds take_over_every{1};
+constexpr std::size_t idle_entities_max = 32;
 constexpr std::int64_t never_ms = std::numeric_limits<std::int64_t>::max();
 
 class bulkhead : public supervisor {
@@ -52,6 +54,9 @@ class bulkhead : public supervisor {
     const auto restarted = "The bulkhead of '" + context_.name + "' was restarted.";
     const auto stopped = not_running(context_, context);
     for (auto& [number, c] : calls_) send_reply(c.asker, {c.ask, context.stopped ? stopped : rejection::failed(restarted)});
+    for (auto& [number, c] : calls_)
+      if (c.entity) idle_entities_.push_back(std::move(c.entity));
+    for (const auto& e : std::exchange(idle_entities_, {})) caf::anon_send_exit(e, caf::exit_reason::kill);
     calls_.clear();
     slots_.clear();
     report_slots(0);
@@ -82,6 +87,7 @@ class bulkhead : public supervisor {
     process::sender_id sender;
     std::optional<call_health> verdict = {};  // set when the partner's time has ended
     bool has_slot = true;
+    caf::actor entity = {};  // that decides it, if it is a batch
   };
   struct slot {
     std::uint32_t calls = 0, overdue = 0;
@@ -158,14 +164,21 @@ class bulkhead : public supervisor {
   void receive(delivery_ptr d) {
     const auto now_us = shared_.time.steady_us();
     if (busy_slots_ && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have left a slot
+    if (d->is_batch() && !takes_batches()) return shared_.dispatcher.reply(*d, {});
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
     breaker_.note_sender(d->sender, now_us / 1000);
     admit({std::move(d), now_us}, now_us);
   }
 
+  // A batch never waits. If anything is amiss, it returns undecided, and its asks are queued or refused one by one.
+  bool takes_batches() const {
+    return breaker_.state() == circuit_state::closed && slots_.size() < slots_max() && restarts_.empty() &&
+           shared_.contexts[context_.index].lanes_closed == 0;
+  }
+
   void admit(queued_ask q, std::int64_t now_us) {
     if (breaker_.open_for_ms(now_us / 1000) > 0) return refuse(q, circuit_is_open(now_us));
-    if (slots_.size() < slots_max()) {
+    if (q.ask->is_batch() || slots_.size() < slots_max()) {
       // The mean, because an idle slot costs nothing. A partner that is not called for a while gets a new chance.
       if (q.ask->deadline_ms * 1000 - now_us < admission_.recent_mean_us(now_us)) return refuse(q, too_little_time());
       note_admitted(*q.ask);
@@ -274,10 +287,38 @@ class bulkhead : public supervisor {
     if (taken.chain != chain_tag(d)) taken.chain = 0;
     deadlines_.emplace(d.deadline_ms, number);
     assert_that(slots_.size() <= settings_.concurrent_max && deadlines_.size() <= calls_.size(), "each open ask has a slot");
-    ++status_.passed;
     publish();
     arm();
+    if (d.is_batch()) return shared_.dispatcher.deliver_batch(calls_.at(number).entity = idle_entity(), std::move(q.ask));
+    ++status_.passed;
     shared_.dispatcher.deliver(std::move(q.ask));
+  }
+
+  caf::actor idle_entity() {
+    if (idle_entities_.empty()) return home_system().spawn<entity, caf::lazy_init + caf::hidden>(shared_.for_entities, context_.index);
+    auto last = std::move(idle_entities_.back());
+    idle_entities_.pop_back();
+    return last;
+  }
+
+  // Each decided entry counts like a call of its own, so a batch does not change the circuit's failure rate.
+  void on_batch_reply(call& c, ask_reply_ptr reply, std::int64_t now_us) {
+    std::uint64_t decided = 0;
+    for (const auto& e : reply->batch->entries) {
+      if (!e.reply) continue;
+      ++decided;
+      if (!c.verdict) judge(c, result_of(*e.reply, c, now_us), now_us, {});
+    }
+    status_.passed += decided;
+    if (reply->batch->has_reached_entity && idle_entities_.size() < idle_entities_max)
+      idle_entities_.push_back(std::move(c.entity));
+    else
+      send_to(c.entity, retire{});
+    if (c.asker) answered_counter_.add(static_cast<double>(decided));
+    reply->ask = c.ask;
+    send_to(c.asker, std::move(reply));
+    leave_slot(c, false, now_us);
+    start_queued(now_us);
   }
 
   void on_reply(ask_reply_ptr reply) {
@@ -285,14 +326,13 @@ class bulkhead : public supervisor {
     if (at == calls_.end()) return;  // a predecessor's
     auto c = std::move(at->second);
     const auto now_us = shared_.time.steady_us();
+    if (!c.verdict) deadlines_.erase({c.deadline_ms, at->first});
+    calls_.erase(at);
+    if (reply->batch) return on_batch_reply(c, std::move(reply), now_us);
     const auto result = c.verdict ? *c.verdict : result_of(*reply, c, now_us);
     const bool has_worked =
         result == call_health::success || (reply->refused && reply->refused->kind == rejection_kind::timed_out && own_time_ms(c, now_us));
-    if (!c.verdict) {
-      deadlines_.erase({c.deadline_ms, at->first});
-      judge(c, result, now_us, result == call_health::failure ? reply->refused->detail : std::string_view());
-    }
-    calls_.erase(at);
+    if (!c.verdict) judge(c, result, now_us, result == call_health::failure ? reply->refused->detail : std::string_view());
     if (c.asker) {
       if (result == call_health::failure) ++status_.failed;
       (result == call_health::failure ? failed_counter_ : answered_counter_).add();
@@ -468,6 +508,7 @@ class bulkhead : public supervisor {
 
   boost::unordered_flat_map<std::uint64_t, call> calls_;
   boost::unordered_flat_map<std::uint64_t, slot> slots_;  // by aggregate
+  std::vector<caf::actor> idle_entities_;                 // for batches
   std::uint32_t overdue_slots_ = 0;
   std::uint64_t numbers_ = 0;
   std::set<std::pair<std::int64_t, std::uint64_t>> deadlines_;  // of the calls

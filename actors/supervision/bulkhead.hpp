@@ -11,6 +11,8 @@
 // Otherwise each chain could get a part of its asks in, abort, and repeat that for ever. If a chain has the bulkhead to itself, and its
 // asks still cannot start in time, that is no overload. It times out, which counts as a failed attempt of a durable message.
 //
+// A batch of asks (dispatch/ask_batch.hpp) takes one slot. The bulkhead gives it to an entity of its own, and keeps a pool of those.
+//
 // The circuit judges only the partner's own time: not the wait in a mailbox, and not the time or the failure of the partner's partners. A
 // crash of a partition counts as a failed call, and so does a refusal while every slot is held by a call that has timed out.
 #pragma once

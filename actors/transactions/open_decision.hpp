@@ -50,6 +50,8 @@ struct open_decision {
   std::vector<value> if_rejected;
   std::vector<value> replies;         ///< of all of the rule's rounds
   std::vector<question> questions;    ///< of the present round. If it is the rule's, their replies are the last ones
+  std::uint64_t first_ask = 0;        ///< of the present round, whose asks have consecutive numbers
+  std::size_t answered = 0;           ///< the questions before this one have their replies
   std::optional<rejection> rejected;  ///< by the partner after the last of the rule's questions; the later ones no longer count
 };
 

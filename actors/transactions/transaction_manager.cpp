@@ -67,6 +67,9 @@ transaction_manager::transaction_manager(const step_dependencies& shared, reques
     waits_.push_back(c.state == nullptr ? telemetry::counter()
                                         : metrics.make_counter("crema_conflicts_total", "Commands that had to wait for another chain",
                                                                {{"context", c.name}}));
+  for (const auto& asker : shared.system.contexts)
+    for (const auto* const command : asker.asks)
+      if (const auto* const receiver = shared.system.receiver_of(*command)) collections_[receiver->index].is_asked = true;
 }
 
 void transaction_manager::recover() {
@@ -93,11 +96,7 @@ void transaction_manager::recover_intent(std::shared_ptr<storage::journal_record
   const auto c = known != shared_chains_.end()
                      ? known->second
                      : new_chain(stored.chain.value_or(storage::chain_id{}), {std::numeric_limits<std::int64_t>::max()}, stored.root);
-  auto lock = find_lock(r->subject);
-  if (!lock) {
-    const lock_guard table(table_mutex_);
-    lock = new_lock(r->subject);
-  }
+  const auto lock = make_lock_unless_evicted(r->subject, evictions());
   prepared_step step{.request = {.record = head_of(*r)}, .effects = stored.effects.size()};
   step.request.record->events = std::move(stored.events);
   step.request.record->messages = std::move(stored.effects);
@@ -116,6 +115,7 @@ void transaction_manager::clear() {
   const lock_guard held(mutex_);
   for (const auto& [id, c] : std::exchange(shared_chains_, {})) release(*c, chain::phase::aborted);
   verdicts_.clear();
+  for (auto& c : collections_) c.cache.drop_if([](const aggregate_lock&) { return true; });
 }
 
 // Chains
@@ -142,11 +142,11 @@ chain_ptr transaction_manager::begin(const storage::address& root, chain_age age
   return c;
 }
 
-bool transaction_manager::add(chain& to, intent&& step, const lock_view& seen) {
+bool transaction_manager::add(chain& to, intent&& step, const lock_view& seen, decision_latch::holder by) {
   const lock_guard held(mutex_);
   auto& lock = *step.lock;
-  if (!to.is_open() || lock.added != seen.added || !step.step.before.is_same(lock.intents.empty() ? lock.committed : lock.pending))
-    return false;
+  if (!to.is_open() || !lock.latch.is_held_by(by)) return false;
+  if (lock.added != seen.added || !step.step.before.is_same(lock.intents.empty() ? lock.committed : lock.pending)) return false;
   const auto& context = shared_.system.contexts[lock.subject.context];
   step.changes_collection = changes_collection(context, lock.committed, step.step.before, step.step.after);
   if (step.changes_collection && is_locked_by_other(context.index, &to)) return false;

@@ -30,6 +30,7 @@
 
 #include "actors/dispatch/request_counts.hpp"
 #include "actors/transactions/chain.hpp"
+#include "actors/transactions/locks/lock_cache.hpp"
 #include "actors/transactions/remote/ask_message.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/telemetry/metrics.hpp"
@@ -68,11 +69,26 @@ class transaction_manager {
 
   /// Null if the aggregate has none. One with a key is found by that.
   lock_ptr find_lock(const storage::address& a);
-  /// Whether one of these aggregates of the lane has one. They are given by context and number.
-  bool has_lock_among(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where);
-  /// For the entity of an aggregate that has no lock. Null if a successor has replaced it.
+  /// Whether a context declares asks to this one. Each of its aggregates then has a lock whenever its state is in memory. So the store has
+  /// the latest state of an aggregate without a lock, and the entity of a batch may load that state.
+  bool is_asked(std::uint16_t context) const noexcept { return collections_[context].is_asked; }
+  /// Returns the aggregate's lock, and makes one if there is none. A new lock gets the state `committed`, which may be empty. Null if the
+  /// partition of `guard` has been replaced.
   lock_ptr make_lock(const storage::address& a, const aggregate_state& committed, const fence& guard);
-  /// Sets `committed`. `own` may be null. Throws if the state cannot be read.
+  /// The same for the entity of a batch. Null if evictions() has changed, because an erasure may then have given the key another number.
+  lock_ptr make_lock_unless_evicted(const storage::address& a, std::uint64_t evictions);
+  /// Does nothing if the lock is loaded. The caller must have had the lock since before it read `committed` from the store.
+  void set_loaded_state(aggregate_lock& lock, const aggregate_state& committed);
+  /// Keeps the lock in its context's cache, which holds runtime_settings::cached_max of them.
+  void keep(const lock_ptr& lock) { collections_[lock->subject.context].cache.keep(lock, shared_.settings.cached_max); }
+  /// Call it periodically. It frees the context's cache once that has been unused for runtime_settings::idle.
+  void sweep_cache(std::uint16_t context);
+  /// Drops those of the aggregates that belong to the lane from the cache. They are given by context and number. Returns false while one of
+  /// them still has a lock.
+  bool evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where);
+  /// Counts the calls of evict().
+  std::uint64_t evictions() const noexcept { return evictions_; }
+  /// Sets `committed`. `own` may be null. The lock must be loaded.
   lock_view look(aggregate_lock& lock, const chain* own, aggregate_state& committed);
   /// The state with all intents applied. Propagates what the author's code throws.
   aggregate_state pending_state(aggregate_lock& lock);
@@ -86,8 +102,8 @@ class transaction_manager {
   std::vector<chain_ptr> writers_of(const aggregate_lock& lock, const chain* own);
   /// The read locks of the chains other than `own`.
   std::vector<read_lock_ptr> readers_of(const aggregate_lock& lock, const chain* own);
-  /// Returns false if its owner has ended.
-  bool add_read(read_lock_ptr read);
+  /// Returns false if its owner has ended, or `by` has lost the latch.
+  bool add_read(read_lock_ptr read, decision_latch::holder by);
 
   /// Gives the chain the lock on this shard's part of a collection, unless another chain has it. No step may then change the collection
   /// (changes_collection()). Returns the chains that must end first: that other one, or those whose intents change the collection.
@@ -120,7 +136,7 @@ class transaction_manager {
   /// The caller must end it, by commit() or abort().
   chain_ptr begin(const storage::address& root, chain_age age, caf::actor entity);
   /// Returns false if the chain has ended, or the step must be decided again.
-  bool add(chain& to, intent&& step, const lock_view& seen);
+  bool add(chain& to, intent&& step, const lock_view& seen, decision_latch::holder by);
 
   struct commit_result {
     bool is_outdated = false;         ///< nothing was appended. The root must decide again, unless its chain has ended
@@ -214,8 +230,10 @@ class transaction_manager {
     bool breaks_promise = false;
   };
 
-  // Apart from the atomic members, mutex_ guards it.
-  struct collection_lock {
+  // What the manager knows of a context. mutex_ guards `locker` and `changing_intents`.
+  struct collection {
+    bool is_asked = false;
+    lock_cache cache;
     std::atomic<bool> is_locked{false};
     std::atomic<std::uint64_t> last_change{0};
     chain* locker = nullptr;
@@ -223,7 +241,7 @@ class transaction_manager {
   };
 
   static constexpr std::uint64_t bit_of(shard_id shard) noexcept { return std::uint64_t{1} << shard; }
-  lock_ptr new_lock(const storage::address& a) REQUIRES(table_mutex_);
+  lock_ptr find_or_make_lock(const storage::address& a, const aggregate_state& committed, lock_ptr& replaced) REQUIRES(table_mutex_);
   std::vector<lock_ptr> all_locks();
   bool is_locked_by_other(std::uint16_t context, const chain* own) const REQUIRES(mutex_);
   void release(chain& c, chain::phase as) REQUIRES(mutex_);
@@ -251,10 +269,11 @@ class transaction_manager {
   std::atomic<std::uint64_t> last_number_{0};
   std::vector<telemetry::counter> waits_;  // by context
   const telemetry::counter repeats_, deadlocks_, dropped_, broken_promises_;
-  std::vector<collection_lock> collections_;  // by context
+  std::atomic<std::uint64_t> evictions_{0};
 
   mutex table_mutex_;
   boost::unordered_flat_map<storage::address, std::weak_ptr<aggregate_lock>, address_hash, same_aggregate> locks_ GUARDED_BY(table_mutex_);
+  std::vector<collection> collections_;  // by context. Declared after the table, because each lock that ends removes itself there
   alignas(64) mutex mutex_ ACQUIRED_BEFORE(table_mutex_);                    // also guards each chain and aggregate_lock
   std::map<storage::chain_id, chain_ptr> shared_chains_ GUARDED_BY(mutex_);  // those that other shards know
   std::map<std::uint64_t, chain_ptr> verdicts_ GUARDED_BY(mutex_);           // of those, the committed ones, by the sequence of the root

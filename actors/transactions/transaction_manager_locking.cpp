@@ -50,49 +50,76 @@ lock_ptr transaction_manager::find_lock(const storage::address& a) {
   return at == locks_.end() ? nullptr : at->second.lock();
 }
 
-bool transaction_manager::has_lock_among(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where) {
-  if (const auto at = aggregates.lower_bound({where.context, 0}); at == aggregates.end() || at->first != where.context) return false;
-  const lock_guard table(table_mutex_);
-  return std::ranges::any_of(locks_, [&](const auto& lock) {
-    return aggregates.contains({lock.first.context, lock.first.id}) && shared_.locations.lane_of(lock.first) == where;
-  });
+void transaction_manager::sweep_cache(std::uint16_t context) {
+  collections_[context].cache.drop_if_idle(shared_.time.steady_ms(), shared_.settings.idle.count());
 }
 
-lock_ptr transaction_manager::new_lock(const storage::address& a) {
+bool transaction_manager::evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where) {
+  if (const auto at = aggregates.lower_bound({where.context, 0}); at == aggregates.end() || at->first != where.context) return true;
+  const auto is_among = [&](const storage::address& a) {
+    return aggregates.contains({a.context, a.id}) && shared_.locations.lane_of(a) == where;
+  };
+  collections_[where.context].cache.drop_if([&](const aggregate_lock& lock) { return is_among(lock.subject); });
+  const lock_guard table(table_mutex_);
+  ++evictions_;
+  return std::ranges::none_of(locks_, [&](const auto& lock) { return is_among(lock.first); });
+}
+
+// A lock that is ending may have had another number. The caller destroys `replaced` once it has released the table.
+lock_ptr transaction_manager::find_or_make_lock(const storage::address& a, const aggregate_state& committed, lock_ptr& replaced) {
+  if (const auto at = locks_.find(a); at != locks_.end()) {
+    replaced = at->second.lock();
+    if (replaced && replaced->subject.id == a.id) return std::move(replaced);
+    locks_.erase(at);
+  }
   lock_ptr lock(new aggregate_lock{a}, [this](const aggregate_lock* ended) {
     const std::unique_ptr<const aggregate_lock> owned(ended);
     const lock_guard table(table_mutex_);
     if (const auto at = locks_.find(ended->subject); at != locks_.end() && at->second.expired()) locks_.erase(at);
   });
-  locks_.erase(a);  // one that is ending may have had another number
+  auto& recorded = shared_.contexts[a.context].recorded;
+  lock->committed = committed;
+  if (!committed.fields && !recorded.may_contain(a.id)) lock->committed.fields = value::defaults_of(*shared_.system.contexts[a.context].state);
+  lock->is_loaded.store(static_cast<bool>(lock->committed.fields), std::memory_order_relaxed);
   locks_.emplace(a, lock);
-  shared_.contexts[a.context].recorded.add(a.id);  // its next activation looks for the lock
+  if (!is_asked(a.context)) recorded.add(a.id);  // its next activation looks for the lock
   return lock;
 }
 
 // A successor starts only after the epoch has changed, so it finds every lock that was made here.
 lock_ptr transaction_manager::make_lock(const storage::address& a, const aggregate_state& committed, const fence& of_entity) {
+  lock_ptr replaced;
   const lock_guard table(table_mutex_);
-  if (!shared_.journal.accepts(of_entity)) return nullptr;
-  auto lock = new_lock(a);
-  lock->committed = lock->pending = committed;
-  return lock;
+  return shared_.journal.accepts(of_entity) ? find_or_make_lock(a, committed, replaced) : nullptr;
 }
 
-// Only a lock that was recovered lacks its state.
+lock_ptr transaction_manager::make_lock_unless_evicted(const storage::address& a, std::uint64_t evictions) {
+  lock_ptr replaced;
+  const lock_guard table(table_mutex_);
+  return evictions == evictions_ ? find_or_make_lock(a, {}, replaced) : nullptr;
+}
+
+void transaction_manager::set_loaded_state(aggregate_lock& lock, const aggregate_state& committed) {
+  const lock_guard held(mutex_);
+  if (lock.is_loaded) return;
+  lock.committed = committed;
+  lock.is_loaded = true;
+}
+
+// For a lock that was recovered, and whose transaction commits before an entity has loaded it.
 void transaction_manager::load(aggregate_lock& lock, unique_lock& held) {
-  if (lock.committed.fields) return;
+  if (lock.is_loaded) return;
   held.unlock(mutex_);
   state_loader loader(shared_, shared_.system.contexts[lock.subject.context], lock.subject.id);
   std::optional<aggregate_state> state;
   while (!state) state = loader.advance();
+  set_loaded_state(lock, *state);
   held.lock(mutex_);
-  if (!lock.committed.fields) lock.committed = std::move(*state);
 }
 
 lock_view transaction_manager::look(aggregate_lock& lock, const chain* own, aggregate_state& committed) {
-  unique_lock held(mutex_);
-  load(lock, held);
+  assert_that(lock.is_loaded, "an entity loads a lock before it looks at it");
+  const lock_guard held(mutex_);
   committed = lock.committed;
   auto others = lock.intents.size(), exclusive = lock.exclusive;
   if (own != nullptr && others > 0)
@@ -155,10 +182,10 @@ std::vector<read_lock_ptr> transaction_manager::readers_of(const aggregate_lock&
   return all;
 }
 
-bool transaction_manager::add_read(read_lock_ptr read) {
+bool transaction_manager::add_read(read_lock_ptr read, decision_latch::holder by) {
   const lock_guard held(mutex_);
   auto& owner = *read->owner;
-  if (!owner.is_open()) return false;
+  if (!owner.is_open() || !read->lock->latch.is_held_by(by)) return false;
   read->lock->readers.push_back(read);
   owner.reads.push_back(std::move(read));
   return true;

@@ -37,6 +37,11 @@ struct open_bill_forever : command<"open_bill_forever", total> {};
 struct charge : state<"charge", total> {};
 struct charged : event<"Charged", total> {};
 struct add_charge : command<"add_charge", total> {};
+struct show_charge : command<"show_charge"> {};
+/// Moves the total from one of the charges 1 and 2 to the other. With a total of 0, the rule of the charge never returns.
+struct move_charge : command<"move_charge", total> {};
+/// Answers with the sum of the charges 1 and 2.
+struct sum_charges : command<"sum_charges"> {};
 
 result<outcome> decide(const bill&, const open_bill& c, const given& g) {
   if (g.replies.empty()) return ask<add_charge>(c);
@@ -46,12 +51,28 @@ result<outcome> decide(const bill& s, const open_bill_forever& c, const given& g
   while (!g.replies.empty()) std::this_thread::sleep_for(patience);
   return decide(s, compose<open_bill>(c), g);
 }
-result<outcome> decide(const charge& s, const add_charge& c, const given&) { return record_event<charged>(total{s.total + c.total}); }
+result<outcome> decide(const bill&, const move_charge& c, const given& g) {
+  if (g.replies.empty()) return ask_all(ask<add_charge>(total{-c.total}).at(1), ask<add_charge>(c).at(2));
+  return record_event<bill_opened>(c);
+}
+result<outcome> decide(const bill&, const sum_charges&, const given& g) {
+  if (g.replies.empty()) return ask_all(ask(show_charge{}).at(1), ask(show_charge{}).at(2));
+  const auto both = g.replies_of<charged>();
+  return record_event<bill_opened>(total{both.at(0).total + both.at(1).total});
+}
+result<outcome> decide(const charge& s, const show_charge&, const given&) { return nothing().answering<charged>(s); }
+result<outcome> decide(const charge& s, const add_charge& c, const given&) {
+  while (c.total == 0) std::this_thread::sleep_for(patience);
+  return record_event<charged>(total{s.total + c.total});
+}
 
 system_declaration billing() {
   system_builder s("billing");
-  s.context<bill>("bill", "bill", "bills").handles<open_bill, open_bill_forever>().records<bill_opened>().asks<add_charge>();
-  s.context<charge>("charge", "charge", "charges").handles<add_charge>().records<charged>();
+  s.context<bill>("bill", "bill", "bills")
+      .handles<open_bill, open_bill_forever, move_charge, sum_charges>()
+      .records<bill_opened>()
+      .asks<add_charge, show_charge>();
+  s.context<charge>("charge", "charge", "charges").handles<add_charge, show_charge>().records<charged>();
   return std::move(s).build();
 }
 
@@ -241,6 +262,43 @@ TEST_CASE("threads: given a rule that never returns after its partner's step, th
   CHECK_FALSE(n.node->get({false, n.system.context_named("charge").index}, 1));
   CHECK_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
   process::watchdog::configure({});
+}
+
+TEST_CASE("threads: given a rule that never returns in a batch of asks, then the ask becomes a dead letter, and its aggregate goes on") {
+  tests::temporary_directory directory;
+  process::watchdog::configure({std::chrono::milliseconds(100)});
+  running_node n(directory.path, billing(), {});
+  for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
+  CHECK(n.ask("bill", {}, compose<move_charge>(total{0})).refused);
+  running_node::until([&] { return !n.node->dead_letters({}).empty(); });
+  CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("add_charge of charge/1 did not return"));
+  CHECK_FALSE(n.ask("bill", {}, compose<move_charge>(total{5})).refused);
+  process::watchdog::configure({});
+}
+
+TEST_CASE("threads: given batches of asks and actors that compete for two aggregates, then every transaction sees the same sum") {
+  tests::temporary_directory directory;
+  actors::runtime_settings settings;
+  settings.threads = 4;
+  settings.passivate_above = 1;
+  settings.cached_max = GENERATE(0U, 100U);
+  settings.ask_time_limit = settings.contexts["charge"].bulkhead.call_timeout = patience;
+  running_node n(directory.path, billing(), settings);
+  for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
+  constexpr int callers = 4, rounds = 100;
+  std::atomic<int> wrong = 0;
+  std::vector<std::jthread> all;
+  for (int caller = 0; caller < callers; ++caller)
+    all.emplace_back([&] {
+      for (int i = 0; i < rounds; ++i) {
+        if (n.ask("bill", {}, compose<move_charge>(total{1})).refused) ++wrong;
+        const auto sum = n.ask("bill", {}, sum_charges{});
+        if (sum.refused || sum.resource.row.as<bill>()->total != 2000) ++wrong;
+      }
+    });
+  all.clear();
+  CHECK(wrong == 0);
+  CHECK(n.node->get({false, n.system.context_named("charge").index}, 2)->row.as<charge>()->total == 1000 + callers * rounds);
 }
 
 TEST_CASE("threads: given a database that fails intermittently, while people order, then it gets each event and each sale once") {

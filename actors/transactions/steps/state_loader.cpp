@@ -6,8 +6,14 @@
 
 namespace crema::actors {
 
-std::optional<aggregate_state> state_loader::advance(std::optional<fence> guard) {
-  if (!outdated_ && shared_.contexts[context_.index].recorded.may_contain(id_)) {
+std::optional<std::uint64_t> stored_id_of_key(const storage::store& store, const context_declaration& context, std::string_view key) {
+  const auto entry = storage::unique_key(context.id, key);
+  if (!store.may_contain(storage::table::index, entry)) return std::nullopt;
+  return storage::read_number(*store.read(), storage::table::index, entry);
+}
+
+std::optional<aggregate_state> state_loader::read_if_current() {
+  if (shared_.contexts[context_.index].recorded.may_contain(id_)) {
     const auto now = shared_.store.read();
     auto key = storage::row_key(context_.resource->id, id_);
     auto row = now->get(storage::table::state, key);
@@ -16,7 +22,12 @@ std::optional<aggregate_state> state_loader::advance(std::optional<fence> guard)
     if (row && !storage::is_outdated(context_, *row)) return state_in(*row, is_archived);
     if (row) (outdated_ = std::make_unique<storage::refold>(context_, shared_.types))->add(key, *row);
   }
-  if (!outdated_) return aggregate_state{value::defaults_of(*context_.state), 0, 0, {}, false};
+  if (outdated_) return std::nullopt;
+  return aggregate_state{value::defaults_of(*context_.state), 0, 0, {}, false};
+}
+
+std::optional<aggregate_state> state_loader::advance(std::optional<fence> guard) {
+  if (auto current = outdated_ ? std::nullopt : read_if_current()) return current;
   if (!outdated_->advance(shared_.store, shared_.settings.build_step_size)) return std::nullopt;
 
   // The replacement precedes this aggregate's next record in the log, so the index changes of that record start from the new state.

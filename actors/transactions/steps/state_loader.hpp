@@ -18,6 +18,8 @@ class state_loader {
 
   /// Returns nullopt while an outdated state is being folded; each call takes one step of that. Throws if the state cannot be read.
   std::optional<aggregate_state> advance(std::optional<fence> guard = {});
+  /// Returns nullopt for an outdated state, and folds nothing. Throws if the state cannot be read.
+  std::optional<aggregate_state> read_if_current();
 
  private:
   aggregate_state state_in(std::string_view row, bool is_archived) const;
@@ -27,5 +29,8 @@ class state_loader {
   const std::uint64_t id_;
   std::unique_ptr<storage::refold> outdated_;
 };
+
+/// The number under which the index has this key. Throws if the index cannot be read.
+std::optional<std::uint64_t> stored_id_of_key(const storage::store& store, const context_declaration& context, std::string_view key);
 
 }  // namespace crema::actors

@@ -1,0 +1,78 @@
+// How an entity decides a batch of asks on behalf of idle aggregates (dispatch/ask_batch.hpp). For each entry, it takes the latch of the
+// aggregate's lock, becomes that aggregate, and makes one attempt. It never waits.
+#include <boost/unordered/unordered_flat_set.hpp>
+
+#include "actors/entity/entity.hpp"
+#include "actors/execution/actor_scheduler.hpp"
+#include "storage/layout/layout.hpp"
+
+namespace crema::actors {
+
+void entity::decide_batch(delivery_ptr d) {
+  auto& batch = *d->as<delivery::ask>().batch;
+  batch.has_reached_entity = true;
+  const auto context = d->to.context;
+  const auto evictions = shared_.transactions.evictions();  // before the suspension is read: an eviction follows a suspension
+  if (!shared_.dispatcher.is_closing() && !shared_.directory.suspension.get() && thread_share_.acquire(d->sender, context)) {
+    boost::unordered_flat_set<std::uint64_t> passed_over;  // the asks to one aggregate keep their order
+    for (auto& e : std::span(batch.entries).first(std::min(batch.entries.size(), ask_batch::decided_max))) {
+      d->began_us = shared_.time.steady_us();
+      // Once the context's rules have been slow, each ask gets an actor, so that several threads can work on them.
+      if (d->began_us / 1000 >= d->deadline_ms || !process::worker_pool::may_continue(actor_scheduler::group_of(context))) break;
+      const auto aggregate = [&e] { return storage::checksum(e.to.key, e.to.id); };
+      if (passed_over.empty() || !passed_over.contains(aggregate())) decide_entry(d, e, evictions);
+      if (!e.reply) passed_over.insert(aggregate());
+      if (e.reply ? e.reply->refused.has_value() : !d->chain()->is_open()) break;  // the asker needs no later reply
+    }
+    thread_share_.release();
+  }
+  d->causes.clear();
+  shared_.dispatcher.reply(*d, {});
+}
+
+void entity::decide_entry(delivery_ptr& d, ask_batch::entry& e, std::uint64_t evictions) {
+  try {
+    lock_ = loaded_lock_of(e.to, evictions);
+    if (lock_ && lock_->latch.try_take(this)) {
+      latched_ = lock_.get();
+      entry_ = &e;
+      d->to = lock_->subject;
+      d->payload = e.command;
+      d->trace.span_id = e.span_id;
+      d->span_id = new_span_id(random_);
+      d->depends_on = 0;
+      d->causes.clear();
+      d->has_looked_up = false;
+      d->own_time_since_us()->store(d->began_us, std::memory_order_relaxed);
+      who_.id = d->to.id;
+      who_.key = d->to.key;
+      who_.guard.where = shared_.locations.lane_of(d->to);
+      enter(*d);
+      decision_ptr none;
+      blocked_attempt unused;
+      try_to_decide(d, none, unused);
+      if (e.reply) record_wait(*d);
+      if (state_.version > 0) shared_.transactions.keep(lock_);
+    }
+  } catch (const std::exception&) {}  // the aggregate's own actor meets the same failure, and its supervisor handles that
+  release_latch();
+  entry_ = nullptr;
+  who_.gauge->aggregate = {};
+}
+
+// Null for a new key and for an outdated state. Only the aggregate's supervisor allocates a number, and only its actor folds a state again.
+lock_ptr entity::loaded_lock_of(const storage::address& a, std::uint64_t evictions) const {
+  auto& transactions = shared_.transactions;
+  auto lock = transactions.find_lock(a);
+  if (!lock) {
+    const auto id = a.key.empty() ? a.id : stored_id_of_key(shared_.store, declaration(), a.key);
+    if (id) lock = transactions.make_lock_unless_evicted({a.context, *id, a.key}, evictions);
+  }
+  if (!lock || lock->is_loaded) return lock;
+  const auto state = state_loader(shared_, declaration(), lock->subject.id).read_if_current();
+  if (!state) return nullptr;
+  transactions.set_loaded_state(*lock, *state);
+  return lock;
+}
+
+}  // namespace crema::actors

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <atomic>
+
+namespace crema::actors {
+
+/// Names the one entity that may add intents and read locks to an aggregate's lock. Nobody waits for it. The aggregate's own entity takes
+/// it from any holder, and keeps it while it has work. The entity of a batch gets it only if it is free. An entity that has lost the latch
+/// finds that out when it adds its intent or read lock, and discards its decision. Thread-safe.
+class decision_latch {
+ public:
+  using holder = const void*;
+
+  void take(holder h) noexcept { holder_ = h; }
+  bool try_take(holder h) noexcept { return replace(nullptr, h); }
+  /// Does nothing if `h` has lost the latch.
+  void release(holder h) noexcept { replace(h, nullptr); }
+  bool is_held_by(holder h) const noexcept { return holder_ == h; }
+
+ private:
+  bool replace(holder expected, holder next) noexcept { return holder_.compare_exchange_strong(expected, next); }
+
+  std::atomic<holder> holder_{nullptr};
+};
+
+}  // namespace crema::actors
