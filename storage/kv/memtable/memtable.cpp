@@ -1,6 +1,7 @@
 #include "storage/kv/memtable/memtable.hpp"
 
 #include <cstring>
+#include <functional>
 #include <new>
 #include <string>
 #include <utility>
@@ -119,9 +120,38 @@ class merged_cursor final : public cursor {
   way way_ = way::up;
 };
 
+constexpr std::uint64_t filter_bits_of(std::size_t hash) noexcept {
+  return std::uint64_t{1} << (hash >> 58U) | std::uint64_t{1} << (hash >> 52U & 63U);
+}
+
 }  // namespace
 
-skip_list::skip_list(arena& memory) : memory_(memory), head_(make_node({}, height_max)) { before_.fill(head_); }
+skip_list::skip_list(arena& memory, bool has_filter)
+    : memory_(memory), head_(make_node({}, height_max)), keys_until_filter_(has_filter ? filter_from_keys : 0) {
+  before_.fill(head_);
+}
+
+// The key is in the list already.
+void skip_list::add_to_filter(std::string_view key) {
+  const auto add = [](filter_word* words, std::string_view added) {
+    const auto hash = std::hash<std::string_view>()(added);
+    auto& word = words[hash % filter_words];
+    word.store(word.load(std::memory_order_relaxed) | filter_bits_of(hash), std::memory_order_relaxed);
+  };
+  if (auto* const words = filter_.load(std::memory_order_relaxed)) return add(words, key);
+  if (keys_until_filter_ == 0 || --keys_until_filter_ > 0) return;
+  auto* const words = static_cast<filter_word*>(memory_.allocate(filter_words * sizeof(filter_word)));
+  std::uninitialized_value_construct_n(words, filter_words);
+  for (const auto* n = first(); n != nullptr; n = n->next()) add(words, n->key());
+  filter_.store(words, std::memory_order_release);
+}
+
+bool skip_list::may_contain(std::string_view key) const noexcept {
+  const auto* const words = filter_.load(std::memory_order_acquire);
+  if (words == nullptr) return true;
+  const auto hash = std::hash<std::string_view>()(key);
+  return (~words[hash % filter_words].load(std::memory_order_relaxed) & filter_bits_of(hash)) == 0;
+}
 
 skip_list::node* skip_list::make_node(std::string_view key, std::size_t height) {
   auto* const at = static_cast<std::byte*>(memory_.allocate(sizeof(node) + height * sizeof(node::level_pointer) + key.size()));
@@ -162,6 +192,7 @@ const skip_list::version* skip_list::make_version(std::optional<std::string_view
     before.store(made, std::memory_order_release);
     before_[level] = made;
   }
+  add_to_filter(key);
 }
 
 // Finger search: starts at the last key and climbs only as far as needed, so nearby keys need no search from the top.
@@ -236,7 +267,8 @@ void memtable::insert_all(std::string_view changes, std::uint64_t number) {
 
 const skip_list::version* find_in(const layers& over, table t, std::string_view key) noexcept {
   for (const auto& l : over) {
-    const auto* const n = l.changes->of(t).first_from(key);
+    const auto& list = l.changes->of(t);
+    const auto* const n = list.may_contain(key) ? list.first_from(key) : nullptr;
     if (n == nullptr || n->key() != key) continue;
     if (const auto* const v = n->at(l.number)) return v;
   }

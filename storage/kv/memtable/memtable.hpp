@@ -152,7 +152,7 @@ class skip_list {
   };
 
   /// The list lives as long as its memory.
-  explicit skip_list(arena& memory);
+  explicit skip_list(arena& memory, bool has_filter = false);
 
   /// `value`: nullopt erases the key. `number` must not decrease. For ascending keys, the search resumes at the previous position.
   void insert(std::string_view key, std::optional<std::string_view> value, std::uint64_t number);
@@ -162,15 +162,20 @@ class skip_list {
   const node* first_from(std::string_view key) const noexcept;   ///< the first ≥ key, or null
   const node* last_before(std::string_view key) const noexcept;  ///< the last < key, or null
   const node* last() const noexcept;
+  /// False: no change of this key was published. It saves a point read most of its searches, each of which misses the cache many times.
+  bool may_contain(std::string_view key) const noexcept;
 
  private:
   static constexpr std::size_t height_max = 12;  // 4^12 keys
-  using path = std::array<node*, height_max>;    // of each level, the last node before a key
+  static constexpr std::size_t filter_from_keys = 1024, filter_words = std::size_t{1} << 14U;
+  using filter_word = std::atomic<std::uint64_t>;
+  using path = std::array<node*, height_max>;  // of each level, the last node before a key
 
   node* make_node(std::string_view key, std::size_t height);
   const version* make_version(std::optional<std::string_view> value, std::uint64_t number, const version* older);
   node* find(std::string_view key, key_prefix wanted);  // sets before_; the node of the key, or null
   std::size_t random_height() noexcept;
+  void add_to_filter(std::string_view key);
   const node* last_where(auto is_before) const noexcept;
 
   arena& memory_;
@@ -178,6 +183,9 @@ class skip_list {
   path before_;      // of what would follow the last key inserted, or of that key itself
   key_prefix last_;  // of that key
   std::uint64_t random_ = 0x9E3779B97F4A7C15ULL;
+  // A Bloom filter with two bits of one word for each key. A short list has none.
+  std::size_t keys_until_filter_;  // 0: it has its filter, or gets none
+  std::atomic<filter_word*> filter_{nullptr};
 };
 
 class memtable {
@@ -203,7 +211,11 @@ class memtable {
  private:
   template <std::size_t... I>
   memtable(std::uint64_t before, std::shared_ptr<chunk_pool> pool, std::index_sequence<I...>)
-      : before_(before), published_(before), memory_(std::move(pool)), lists_{((void)I, skip_list(memory_))...} {}
+      : before_(before),
+        published_(before),
+        memory_(std::move(pool)),
+        lists_{skip_list(memory_, has_point_reads(static_cast<table>(I)))...} {}
+  static constexpr bool has_point_reads(table t) noexcept { return t == table::state || t == table::index; }
 
   const std::uint64_t before_;
   std::atomic<std::uint64_t> published_;

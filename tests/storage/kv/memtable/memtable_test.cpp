@@ -48,6 +48,19 @@ TEST_CASE("memtable: a cursor that stops at a key does not walk over the erased 
   CHECK_FALSE(at->next());
 }
 
+TEST_CASE("memtable: a point read finds each key, before and after the list gets its filter, and the filter excludes most others") {
+  memtable m(0);
+  constexpr int keys = 3000;
+  int found = 0, excluded = 0;
+  for (int i = 0; i < keys; ++i) {
+    m.insert(table::state, std::to_string(i), "value", 1);
+    for (const auto earlier : {0, i / 2, i}) found += find_in({{&m, 1}}, table::state, std::to_string(earlier)) != nullptr ? 1 : 0;
+  }
+  for (int i = keys; i < 2 * keys; ++i) excluded += m.of(table::state).may_contain(std::to_string(i)) ? 0 : 1;
+  CHECK(found == 3 * keys);
+  CHECK(excluded > keys * 99 / 100);
+}
+
 TEST_CASE("memtable: a new memtable is empty, and a commit becomes visible atomically") {
   memtable m(41);
   CHECK(m.empty());
