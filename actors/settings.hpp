@@ -86,7 +86,7 @@ struct runtime_settings {
   milliseconds idle{30000};             ///< an aggregate unused for this long is passivated
   std::uint64_t active_max = 10000;     ///< requests are rejected above 1.5 times this number
   std::uint64_t passivate_above = 512;  ///< idle aggregates are passivated above this number, or above active_max
-  std::uint64_t cached_max = 16384;     ///< states of one context's aggregates that have no actor
+  std::uint64_t cached_max = 100000;    ///< states of aggregates that have no actor
   std::uint32_t mailbox_max = 10000;    ///< waiting messages of one aggregate
   std::uint64_t in_flight_max = 20000;  ///< requests through the system facade
   std::uint32_t queue_above = 512;      ///< further requests wait in the admission queue, unless the node is idle

@@ -376,8 +376,7 @@ void shard::ask(command_request r, response_handler on_answer) {
       for (const auto& also : others) also(a);
     };
     // Looked up only now that no other request with this key is under way.
-    if (auto before = stored_response(key))
-      return shared_->transactions.answer_after_verdict(before->sequence, r.time_limit, std::move(before->response), std::move(on_answer));
+    if (auto before = stored_response(key)) return on_answer(std::move(*before));
   }
   if (auto why = refusal_of_request()) return on_answer({std::move(*why), {}, false});
   if (const auto names = shared_->directory.names_being_erased.get(); names && has_personal_text(r.command, *names))
@@ -420,8 +419,7 @@ response_handler shard::after_copying(response_handler on_answer, milliseconds t
       for (const auto shard : found.missing)
         telemetry::log(telemetry::level::warn, "a shard has not confirmed a change of reference data; it is sent again until it does",
                        {{"shard", std::to_string(shard)}});
-      for (const auto shard : found.missing)
-        if (std::ranges::count(answer->pending_shards, shard) == 0) answer->pending_shards.push_back(shard);
+      answer->pending_shards = found.missing;
       pending->answer({});
     };
     if (const auto running = answers_.enter())
@@ -492,27 +490,27 @@ void shard::store_fact(command_request request, response_handler on_answer) {
 }
 
 // An unreadable stored response is not treated as absent: the request may have been executed.
-std::optional<shard::stored_answer> shard::stored_response(const idempotency_key& key) const try {
+std::optional<command_response> shard::stored_response(const idempotency_key& key) const try {
   const auto now = given_.store->read();
   if (key.is_of_import)
-    return storage::imported_lines::contains(*now, key) ? std::optional(stored_answer{{std::nullopt, {}, true}}) : std::nullopt;
+    return storage::imported_lines::contains(*now, key) ? std::optional(command_response{std::nullopt, {}, true}) : std::nullopt;
   const auto bytes = now->get(storage::table::idempotency, stored_key(key));
   if (!bytes) return std::nullopt;
   const auto entry = storage::decode_idempotency(*bytes);
   const auto sequence = storage::decode_row_header(entry.row_bytes).sequence;
   if (shared_->ages.has_expired(entry.at, sequence)) return std::nullopt;
   const auto* const state = system().contexts[index_of_context(shared_->types, to_number(entry.context))].state;  // null: it was removed
-  if (entry.fingerprint != key.fingerprint || state == nullptr) return stored_answer{{key_used_otherwise(), {}, false}};
+  if (entry.fingerprint != key.fingerprint || state == nullptr) return command_response{key_used_otherwise(), {}, false};
   command_response response{std::nullopt, storage::decode_row(*state, entry.id, entry.row_bytes), true};
   const auto r = storage::read_record(*now, sequence, shared_->types);
   if (!r) throw decode_error("record " + std::to_string(sequence) + " is missing");
   response.children = children_created_by(*r, system());
   response.answer = decode_answer(r->answer);
-  return stored_answer{std::move(response), sequence};
+  return response;
 } catch (const std::exception& e) {
   telemetry::log(telemetry::level::error, "cannot read the stored response of an idempotency key", {{"error", e.what()}});
-  return stored_answer{
-      {rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false}};
+  return command_response{
+      rejection::internal("The stored response for this Idempotency-Key cannot be read, so the request was not repeated."), {}, false};
 }
 
 std::optional<rejection> shard::refusal_of_request() const {
@@ -806,7 +804,7 @@ void shard::replay_request(std::uint64_t id, const storage::dead_letter& letter,
   if (!keys_->enter_alone(key)) return done(not_replayable("a request with its Idempotency-Key is being handled."));
   // Looked up again only now that no other request with this key is under way.
   if (const auto before = stored_response(key)) {
-    for (const auto& also : keys_->leave(key)) also(before->response);
+    for (const auto& also : keys_->leave(key)) also(*before);
     return done(not_replayable(key_answered));
   }
   auto answer_all = [this, key, done](command_response a) {

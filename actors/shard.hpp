@@ -146,11 +146,7 @@ class shard final : public shard_facade {
  private:
   class keys_in_flight;
 
-  struct stored_answer {
-    command_response response;
-    std::uint64_t sequence = 0;  ///< of its record
-  };
-  std::optional<stored_answer> stored_response(const idempotency_key& key) const;
+  std::optional<command_response> stored_response(const idempotency_key& key) const;
   std::optional<rejection> refusal_of_request() const;
   bool has_aggregate(const storage::address& a) const;
   std::vector<telemetry::duty> duties() const;

@@ -105,9 +105,7 @@ void entity::release_answer(append_request& request, const delivery_ptr& d, cons
     if (!on_answer) return;
     command_response response{.refused = {}, .resource = resource, .answer = answer};
     if (r) response.children = children_created_by(*r, this_node->system);
-    if (!r || !r->verdict) return on_answer(std::move(response));
-    const milliseconds time_left(d->deadline_ms - this_node->time.steady_ms());
-    this_node->transactions.answer_after_verdict(r->sequence, time_left, std::move(response), std::move(on_answer));
+    on_answer(std::move(response));
   });
 }
 

@@ -196,7 +196,7 @@ class active_entities {
       passivate_or_requeue(longest_unused);
     }
     count_active();
-    if (guard_.where.partition == 0) shared_.entities.transactions.sweep_cache(context_.index);
+    if (guard_.where.partition == 0) shared_.entities.transactions.sweep_cache();
   }
 
  private:
@@ -356,10 +356,10 @@ class active_entities {
   const partition_supervisor_dependencies& shared_;
   const context_declaration& context_;
   const fence guard_;
-  std::list<slot> by_use_;                                             // least recently used first
-  boost::unordered_flat_map<std::uint64_t, place> slots_;              // by number
-  id_map ids_by_key_;  // of the active ones, and of new keys
-  std::int64_t counted_ = 0;                                           // the slot count last reported to the node
+  std::list<slot> by_use_;                                 // least recently used first
+  boost::unordered_flat_map<std::uint64_t, place> slots_;  // by number
+  id_map ids_by_key_;                                      // of the active ones, and of new keys
+  std::int64_t counted_ = 0;                               // the slot count last reported to the node
   std::vector<worker> pooled_;
   std::uint64_t incarnations_ = 0;
 };

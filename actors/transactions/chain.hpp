@@ -19,12 +19,6 @@
 
 namespace crema::actors {
 
-/// The response to a root's client, while other shards have not recorded their steps.
-struct delayed_answer {
-  command_response response;
-  response_handler tell;  ///< empty once it has left
-};
-
 /// One attempt of a transaction, as far as it has reached this shard. Only transaction_manager uses the members that are neither constant
 /// nor atomic.
 struct chain : std::enable_shared_from_this<chain> {
@@ -72,7 +66,6 @@ struct chain : std::enable_shared_from_this<chain> {
   // Of a root that has committed with intents in other shards
   storage::outbox_ref verdict;
   std::vector<storage::participant> participants;
-  std::vector<std::weak_ptr<delayed_answer>> answers;
 
   bool is_open() const noexcept { return state == phase::open; }
   /// For how long its coordinator has not answered, at least. Always 0 in the coordinator's shard.

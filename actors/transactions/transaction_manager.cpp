@@ -14,14 +14,6 @@ namespace crema::actors {
 
 namespace {
 
-constexpr milliseconds verdict_wait_max{1000};
-
-std::vector<shard_id> shards_in(std::uint64_t bits) {
-  std::vector<shard_id> all;
-  for (; bits != 0; bits &= bits - 1) all.push_back(static_cast<shard_id>(std::countr_zero(bits)));
-  return all;
-}
-
 std::shared_ptr<storage::journal_record> head_of(const storage::journal_record& r) {
   auto head = std::make_shared<storage::journal_record>();
   copy_origin(*head, r);
@@ -115,7 +107,7 @@ void transaction_manager::clear() {
   const lock_guard held(mutex_);
   for (const auto& [id, c] : std::exchange(shared_chains_, {})) release(*c, chain::phase::aborted);
   verdicts_.clear();
-  for (auto& c : collections_) c.cache.drop_if([](const aggregate_lock&) { return true; });
+  cache_.drop_if([](const aggregate_lock&) { return true; });
 }
 
 // Chains
@@ -299,7 +291,9 @@ transaction_manager::commit_result transaction_manager::commit(const chain_ptr& 
     of->participants = r.participants;
     r.verdict = of->id;
     own.request.deferrable = false;
-    own.request.on_durable.push_back([this, id = of->id] { send_to(shared_.directory.ask_client.get(), chain_committed{id}); });
+    // The verdict leaves before the response, so that the client's next request rarely has to wait for it.
+    own.request.on_durable.insert(own.request.on_durable.begin(),
+                                  [this, id = of->id] { send_to(shared_.directory.ask_client.get(), chain_committed{id}); });
   }
   auto done = append(steps, r.at);
   if (!done.root) return done;
@@ -407,7 +401,6 @@ std::vector<transaction_manager::unconfirmed_verdict> transaction_manager::uncon
 
 void transaction_manager::confirm(shard_id by, std::span<const storage::chain_id> chains) {
   std::vector<storage::outbox_ref> ended;
-  std::vector<verdict_deadline> answers;
   unique_lock held(mutex_);
   for (const auto& id : chains) {
     const auto at = shared_chains_.find(id);
@@ -415,36 +408,12 @@ void transaction_manager::confirm(shard_id by, std::span<const storage::chain_id
     const auto c = std::move(shared_chains_.extract(at).mapped());
     const auto erased = verdicts_.erase(ended.emplace_back(c->verdict).id.sequence);
     assert_that(erased == 1, "a verdict is kept until all shards have confirmed it");
-    for (const auto& answer : c->answers) answers.push_back(answer.lock());
   }
   held.unlock();
-  for (const auto& answer : answers)
-    if (answer) std::exchange(answer->tell, nullptr)(std::move(answer->response));
   if (ended.empty()) return;
   const auto r = shared_.records.new_record({});
   r->consumed = std::move(ended);
   shared_.journal.append({.record = r, .deferrable = true, .is_bookkeeping = true});
-}
-
-void transaction_manager::answer_after_verdict(std::uint64_t sequence, milliseconds time_left, command_response response,
-                                               response_handler tell) {
-  unique_lock held(mutex_);
-  const auto at = verdicts_.find(sequence);
-  if (at == verdicts_.end()) {
-    held.unlock();
-    return tell(std::move(response));
-  }
-  const verdict_deadline waiting(new delayed_answer{std::move(response), std::move(tell)}, [this, c = at->second](delayed_answer* ended) {
-    const std::unique_ptr<delayed_answer> answer(ended);
-    if (!answer->tell) return;
-    unique_lock looking(mutex_);
-    answer->response.pending_shards = shards_in(c->shards);
-    looking.unlock();
-    answer->tell(std::move(answer->response));
-  });
-  at->second->answers.push_back(waiting);
-  held.unlock();
-  if (const auto client = shared_.directory.ask_client.get()) send_after(client, std::min(time_left / 2, verdict_wait_max), waiting);
 }
 
 // As a partner of other shards
@@ -511,20 +480,21 @@ void transaction_manager::note_undecided(const storage::chain_id& id) {
   if (auto* const c = find_shared(id)) c->unanswered_inquiries = 0;
 }
 
-bool transaction_manager::carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root,
-                                    std::vector<storage::participant> participants) {
+std::optional<std::uint64_t> transaction_manager::carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root,
+                                                            std::vector<storage::participant> participants) {
   unique_lock held(mutex_);
   const auto at = shared_chains_.find(id);
-  if (at == shared_chains_.end() || has_root_here(*at->second)) return true;
+  if (at == shared_chains_.end() || has_root_here(*at->second)) return 0;
   const auto c = at->second;
   if (!root) abort_locked(*c);
   held.unlock();
-  return !root || carry_out(*c, *root, std::move(participants));
+  return root ? carry_out(*c, *root, std::move(participants)) : 0;
 }
 
-bool transaction_manager::carry_out(chain& c, storage::record_ref root, std::vector<storage::participant> participants) {
+std::optional<std::uint64_t> transaction_manager::carry_out(chain& c, storage::record_ref root,
+                                                            std::vector<storage::participant> participants) {
   unique_lock held(mutex_);
-  if (!bring_up_to_date(c, held, true)) return true;
+  if (!bring_up_to_date(c, held, true)) return 0;
   std::vector<placed_step> steps;
   for (auto& i : c.intents) {
     assert_that(i.stored != 0, "a chain commits only after all of its intents in other shards are durable");
@@ -532,15 +502,16 @@ bool transaction_manager::carry_out(chain& c, storage::record_ref root, std::vec
     request.record->consumed = {stored_ref(i)};
     if (root.sequence != 0) request.record->root = root;
     request.not_before = root.sequence + 1;
-    request.deferrable = true;  // the barrier of its confirmation follows, and shares the commit
+    request.deferrable = true;  // the intent has made it durable, so it can share a later commit
     request.on_durable.push_back(commit_span(shared_, request.record, {}));
     steps.push_back({i.lock, &i.step});
   }
   if (!steps.empty()) steps.front().step->request.record->participants = std::move(participants);
-  if (!steps.empty() && !append(steps, shared_.records.now()).root) return false;
+  const auto appended = steps.empty() ? commit_result{} : append(steps, shared_.records.now());
+  if (!steps.empty() && !appended.root) return std::nullopt;
   release(c, chain::phase::committed);
   shared_chains_.erase(c.id);
-  return true;
+  return appended.last_sequence;
 }
 
 std::uint64_t transaction_manager::decided_before(std::uint16_t context) {

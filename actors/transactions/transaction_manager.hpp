@@ -48,8 +48,6 @@ struct chain_notice {
 struct chain_committed {
   storage::chain_id id;
 };
-/// To the ask client, after a delay. An answer that still waits for a verdict leaves when this is destroyed.
-using verdict_deadline = std::shared_ptr<delayed_answer>;
 /// To the ask server: the root of this chain must learn that it waits.
 struct chain_waits {
   chain_ptr which;
@@ -79,10 +77,10 @@ class transaction_manager {
   lock_ptr make_lock_unless_evicted(const storage::address& a, std::uint64_t evictions);
   /// Does nothing if the lock is loaded. The caller must have had the lock since before it read `committed` from the store.
   void set_loaded_state(aggregate_lock& lock, const aggregate_state& committed);
-  /// Keeps the lock in its context's cache, which holds runtime_settings::cached_max of them.
-  void keep(const lock_ptr& lock) { collections_[lock->subject.context].cache.keep(lock, shared_.settings.cached_max); }
-  /// Call it periodically. It frees the context's cache once that has been unused for runtime_settings::idle.
-  void sweep_cache(std::uint16_t context);
+  /// Keeps the lock in the shard's cache, which holds runtime_settings::cached_max of them.
+  void keep(const lock_ptr& lock) { cache_.keep(lock, shared_.settings.cached_max); }
+  /// Call it periodically. It frees the cache once that has been unused for runtime_settings::idle.
+  void sweep_cache() { cache_.drop_if_idle(shared_.time.steady_ms(), shared_.settings.idle.count()); }
   /// Drops those of the aggregates that belong to the lane from the cache. They are given by context and number. Returns false while one of
   /// them still has a lock.
   bool evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where);
@@ -172,9 +170,6 @@ class transaction_manager {
   std::vector<unconfirmed_verdict> unconfirmed_verdicts(std::optional<storage::chain_id> only = {});
   /// The shard has durably carried out these verdicts.
   void confirm(shard_id by, std::span<const storage::chain_id> chains);
-  /// Gives the response once all shards have confirmed the verdict of the record with this sequence, if it has one, so that its client
-  /// reads its own writes. After half of `time_left`, or a second, the response names the shards that have not.
-  void answer_after_verdict(std::uint64_t sequence, milliseconds time_left, command_response response, response_handler tell);
 
   // As a partner of other shards
 
@@ -194,9 +189,10 @@ class transaction_manager {
   void note_inquiry(chain& c, bool coordinator_restarts);
   /// The root has answered an inquiry.
   void note_undecided(const storage::chain_id& id);
-  /// Ends a chain as its root says: `root` is its record if it has committed. Returns false if the journal refuses. Propagates what the
-  /// author's code throws, and then changes nothing.
-  bool carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root, std::vector<storage::participant> participants = {});
+  /// Ends a chain as its root says: `root` is its record if it has committed. Returns the sequence of the last step that it has appended, 0
+  /// if there is none, and nullopt if the journal refuses. Propagates what the author's code throws, and then changes nothing.
+  std::optional<std::uint64_t> carry_out(const storage::chain_id& id, std::optional<storage::record_ref> root,
+                                         std::vector<storage::participant> participants = {});
   /// The context has no intent with a lower sequence. The records that have ended them may not be durable yet.
   std::uint64_t decided_before(std::uint16_t context);
   /// The open chains that have their roots in other shards.
@@ -233,7 +229,6 @@ class transaction_manager {
   // What the manager knows of a context. mutex_ guards `locker` and `changing_intents`.
   struct collection {
     bool is_asked = false;
-    lock_cache cache;
     std::atomic<bool> is_locked{false};
     std::atomic<std::uint64_t> last_change{0};
     chain* locker = nullptr;
@@ -254,7 +249,7 @@ class transaction_manager {
   chain_ptr new_chain(const storage::chain_id& id, chain_age age, const storage::address& root, std::int64_t participation = 0) const;
   bool has_root_here(const chain& c) const noexcept { return c.id.shard == shared_.settings.place.shard; }
   void recover_intent(std::shared_ptr<storage::journal_record> r);
-  bool carry_out(chain& c, storage::record_ref root, std::vector<storage::participant> participants);
+  std::optional<std::uint64_t> carry_out(chain& c, storage::record_ref root, std::vector<storage::participant> participants);
   storage::participant participant_of(const storage::address& a, std::uint64_t stored_intent) const;
   void load(aggregate_lock& lock, unique_lock& held) REQUIRES(mutex_);
   repeated_step repeat(const storage::journal_record& r, std::size_t effects, const value& command, const aggregate_state& before) const;
@@ -269,12 +264,13 @@ class transaction_manager {
   std::atomic<std::uint64_t> last_number_{0};
   std::vector<telemetry::counter> waits_;  // by context
   const telemetry::counter repeats_, deadlocks_, dropped_, broken_promises_;
+  std::vector<collection> collections_;  // by context
   std::atomic<std::uint64_t> evictions_{0};
 
   mutex table_mutex_;
   boost::unordered_flat_map<storage::address, std::weak_ptr<aggregate_lock>, address_hash, same_aggregate> locks_ GUARDED_BY(table_mutex_);
-  std::vector<collection> collections_;  // by context. Declared after the table, because each lock that ends removes itself there
-  alignas(64) mutex mutex_ ACQUIRED_BEFORE(table_mutex_);                    // also guards each chain and aggregate_lock
+  lock_cache cache_;                                       // declared after the table, because each lock that ends removes itself there
+  alignas(64) mutex mutex_ ACQUIRED_BEFORE(table_mutex_);  // also guards each chain and aggregate_lock
   std::map<storage::chain_id, chain_ptr> shared_chains_ GUARDED_BY(mutex_);  // those that other shards know
   std::map<std::uint64_t, chain_ptr> verdicts_ GUARDED_BY(mutex_);           // of those, the committed ones, by the sequence of the root
 };

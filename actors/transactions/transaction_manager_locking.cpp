@@ -50,16 +50,12 @@ lock_ptr transaction_manager::find_lock(const storage::address& a) {
   return at == locks_.end() ? nullptr : at->second.lock();
 }
 
-void transaction_manager::sweep_cache(std::uint16_t context) {
-  collections_[context].cache.drop_if_idle(shared_.time.steady_ms(), shared_.settings.idle.count());
-}
-
 bool transaction_manager::evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where) {
   if (const auto at = aggregates.lower_bound({where.context, 0}); at == aggregates.end() || at->first != where.context) return true;
   const auto is_among = [&](const storage::address& a) {
-    return aggregates.contains({a.context, a.id}) && shared_.locations.lane_of(a) == where;
+    return a.context == where.context && aggregates.contains({a.context, a.id}) && shared_.locations.lane_of(a) == where;
   };
-  collections_[where.context].cache.drop_if([&](const aggregate_lock& lock) { return is_among(lock.subject); });
+  cache_.drop_if([&](const aggregate_lock& lock) { return is_among(lock.subject); });
   const lock_guard table(table_mutex_);
   ++evictions_;
   return std::ranges::none_of(locks_, [&](const auto& lock) { return is_among(lock.first); });
@@ -79,7 +75,8 @@ lock_ptr transaction_manager::find_or_make_lock(const storage::address& a, const
   });
   auto& recorded = shared_.contexts[a.context].recorded;
   lock->committed = committed;
-  if (!committed.fields && !recorded.may_contain(a.id)) lock->committed.fields = value::defaults_of(*shared_.system.contexts[a.context].state);
+  if (!committed.fields && !recorded.may_contain(a.id))
+    lock->committed.fields = value::defaults_of(*shared_.system.contexts[a.context].state);
   lock->is_loaded.store(static_cast<bool>(lock->committed.fields), std::memory_order_relaxed);
   locks_.emplace(a, lock);
   if (!is_asked(a.context)) recorded.add(a.id);  // its next activation looks for the lock

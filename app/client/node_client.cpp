@@ -186,7 +186,12 @@ void node_client::begin(const node_link::ports& node, const job_ptr& j) {
   }
   if (r.to && !r.to->key && (r.to->id == 0 || r.to->id > std::numeric_limits<std::int64_t>::max()))
     return finish(j->number, rejection::no_such("resource"));
-  if (r.command && !(r.to && r.to->key)) return ask(node, j, r.to ? std::optional(r.to->id) : std::nullopt);
+  // A keyed aggregate is found through its row, also by its number. With several shards, a committed step may still have to create that
+  // row.
+  const bool needs_row =
+      r.to &&
+      (r.to->key || (node.facade.shards().size() > 1 && !j->collection.view && node.facade.system().contexts[j->collection.index].key_of));
+  if (r.command && !needs_row) return ask(node, j, r.to ? std::optional(r.to->id) : std::nullopt);
   await_current_rows(node, j);
 }
 
@@ -197,11 +202,13 @@ void node_client::await_current_rows(const node_link::ports& node, const job_ptr
     if (const auto self = weak.lock()) self->reads_.post([self, j] { self->attempt(&node_client::look_up, j); });
   };
   const auto& to = j->request.to;
-  if (to && !to->key) return go({});  // fetch() waits by itself
-  const auto reads = to ? scope_of_key(node.facade.system(), j->collection, *to->key) : query_scope{j->collection};
+  if (to && !to->key && !j->request.command) return go({});  // fetch() waits by itself
+  const auto reads = !to       ? query_scope{j->collection}
+                     : to->key ? scope_of_key(node.facade.system(), j->collection, *to->key)
+                               : query_scope{j->collection, to->id};
   node.facade.await_linearizable_of(reads,
                                     [weak = weak_from_this(), &facade = node.facade, j, reads, go](const std::optional<rejection>& why) {
-                                      if (!why) return j->request.command ? go({}) : facade.await_committed_steps(reads, {}, go);
+                                      if (!why) return facade.await_committed_steps(reads, {}, go);
                                       if (const auto self = weak.lock()) self->finish(j->number, *why);
                                     });
 }

@@ -116,7 +116,7 @@ std::string last_entry_of(const storage::snapshot& now, wire::reader& in) {
 std::string open_entries_of(const storage::snapshot& now, wire::reader& in) {
   storage::open_query wanted;
   if (const auto context = in.varint(); context != 0) wanted.context = static_cast<stored_id>(context - 1);
-  decoder{in}(wanted.number, wanted.verdicts_from);
+  decoder{in}(wanted.number, wanted.verdicts_from, wanted.all_intents);
   wanted.key = in.rest();
   std::string out;
   for (const auto& [sequence, chain] : storage::read_open_entries(now, wanted)) {
@@ -510,7 +510,7 @@ void shard_reader::fetch_open_entries(const storage::open_query& wanted, bool is
   if (is_current && is_here())  // asked twice, as in read()
     if (auto found = open_entries_in(parts_.replica.state, wanted); is_here()) return done(std::move(found));
   const std::uint64_t context = wanted.context ? to_number(*wanted.context) + 1U : 0U;
-  calls_->call(encode(question::open_entries, context, wanted.number, wanted.verdicts_from).append(wanted.key),
+  calls_->call(encode(question::open_entries, context, wanted.number, wanted.verdicts_from, wanted.all_intents).append(wanted.key),
                [done = std::move(done)](const result<std::string>& answer) {
                  done(decoded<std::vector<storage::open_entry>>(answer, open_entries_from));
                });

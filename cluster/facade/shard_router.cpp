@@ -226,10 +226,15 @@ void shard_router::fetch_after_steps(collection_ref from, std::uint64_t id, row_
 }
 
 void shard_router::await_committed_steps(const query_scope& reads, shard_mask missing, std::function<void(shard_mask)> go) {
-  if (parts_.intents == nullptr || !reads.collection || reads.collection->view) return go({});
+  if (parts_.intents == nullptr || (reads.collection && reads.collection->view)) return go({});
   const auto all = shards_for(reads);
   shard_mask among;
   for (auto shard = all.first; shard < all.end(); ++shard) among[shard] = !missing[shard];
+  if (reads.is_stream && all.count > 1 && parts_.levelling != nullptr && missing.none())  // the steps may lie above the watermarks
+    go = [this, all, next = std::move(go)](shard_mask pending) {
+      parts_.levelling->raise_watermarks(all, [next, pending] { next(pending); });
+    };
+  if (!reads.collection) return parts_.intents->await_steps({.all_intents = true}, among, std::move(go));
   parts_.intents->await_steps({resource_of(system(), *reads.collection).id.id, reads.id.value_or(0), reads.key}, among, std::move(go));
 }
 

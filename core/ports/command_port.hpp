@@ -42,7 +42,7 @@ struct command_response {
   std::optional<rejection> refused;  ///< set: it did not succeed; completion_of() tells whether it is certainly not done
   stored_row resource;               ///< else the aggregate as it is after the command; version 0: it has no event, and no row
   bool replayed = false;             ///< the stored response for the same idempotency key
-  /// The shards that have not confirmed their step of the chain, or their copy of a change of reference data.
+  /// The shards that have not confirmed their copy of a change of reference data.
   std::vector<shard_id> pending_shards = {};
   std::vector<child_address> children = {};  ///< that the aggregate's events create
   value answer = {};                         ///< set if the rule ends with answering()

@@ -86,8 +86,9 @@ class query_port {
     await_linearizable([go = std::move(go)](std::optional<rejection> why) { why ? go(std::move(*why)) : go(shard_mask()); });
   }
 
-  /// Follows one of these three, which has found the `missing` shards unavailable. Calls `go`, on any thread, once the aggregates in
-  /// `reads` show the steps of all transactions that had committed before. `go` receives the shards for which that is not certain in time.
+  /// Follows one of these three, which has found the `missing` shards unavailable. Calls `go`, on any thread, once the aggregates or
+  /// events in `reads` show the steps of all transactions that had committed before. `go` receives the shards for which that is not certain
+  /// in time.
   virtual void await_committed_steps(const query_scope& /*reads*/, shard_mask /*missing*/, std::function<void(shard_mask pending)> go) {
     go({});
   }

@@ -387,10 +387,15 @@ void session::dispatch() {
   route_reader();
 }
 
-// The leader decides commands, but this node checks the row's visibility and preconditions.
+// The leader decides commands, but this node checks the row's visibility and preconditions. The leader itself finds the key of
+// a numbered aggregate in its row, which a committed transaction of another shard may still have to create.
 bool session::reads_rows() const {
+  const auto is_keyed = [this] {
+    const auto named = at_->shards.empty() || is_reading(request_.verb) ? std::nullopt : at_->item_in(request_);
+    return named && !named->of.view && at_->facade.system().contexts[named->of.index].key_of;
+  };
   const bool looks_first = !request_.if_match.empty() || !request_.if_none_match.empty() || !request_.certificate_name.empty() ||
-                           presents_credentials(request_) || at_->is_anonymous(request_);
+                           presents_credentials(request_) || at_->is_anonymous(request_) || is_keyed();
   const auto changes_row = [&] {
     return request_.verb == method::post ? at_->item_in(request_).has_value() : request_.verb != method::options;
   };
@@ -421,7 +426,7 @@ void session::await_linearizable() {
     route_reader();
   });
   auto await_steps = [&facade = at_->facade, reads, go = std::move(go),
-                      awaits = !at_->shards.empty() && at_->shows_rows(request_)](const result<shard_mask>& missing) {
+                      awaits = !at_->shards.empty() && at_->awaits_steps(request_)](const result<shard_mask>& missing) {
     if (!missing || !awaits) return go(missing, shard_mask());
     facade.await_committed_steps(reads, *missing, [go, missing](shard_mask pending) { go(missing, pending); });
   };
@@ -650,7 +655,7 @@ void session::append_head(const response& r, framing f) {
     lines.append(std::string_view(is_from_copy ? "Crema-Stale-Shards: " : "Crema-Missing-Shards: "));
     lines.append(list_shards(request_.missing_shards)).append("\r\n");
   }
-  const bool is_pending = (r.status == 200 || r.status == 404) && request_.pending_shards.any();
+  const bool is_pending = ((r.status == 200 && is_reading(request_.verb)) || r.status == 404) && request_.pending_shards.any();
   if (is_pending) lines.append("Crema-Pending-Shards: ").append(list_shards(request_.pending_shards)).append("\r\n");
   if (!r.tag.empty()) lines.append("ETag: \"").append(r.tag).append("\"\r\n");
   lines.flush();

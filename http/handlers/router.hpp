@@ -196,8 +196,8 @@ struct site {
   /// The collection that the path is in, and its row if that is all which the request needs.
   query_scope reads_of(const request& r) const;
   query_scope reads_of(const stored_session& session) const;
-  /// Whether the response is made of rows, and so needs query_port::await_committed_steps().
-  bool shows_rows(const request& r) const noexcept { return is_reading(r.verb) && r.path().substr(prefix.size()) != "/events"; }
+  /// Whether a request that reads data needs query_port::await_committed_steps(). A consumer group gets each step when it is recorded.
+  bool awaits_steps(const request& r) const { return r.path().substr(prefix.size()) != "/events" || reads_of(r).is_stream; }
   /// The unavailable ones among the shards of the collection, or of the system.
   shard_mask unavailable_for(const query_scope& reads) const;
 };

@@ -42,7 +42,8 @@ json shared_headers() {
   add("Location", formatted("uri"), "The URL of the new resource.");
   add("Idempotency-Replayed", one_of({"true"}), "This is the stored response to an earlier request with the same Idempotency-Key.");
   add("Crema-Pending-Shards", matching("^[0-9]+(, [0-9]+)*$"),
-      "Of a change: the shards that have not confirmed their part yet. Of a read: the shards whose rows may lack a committed change.");
+      "Of a change of reference data: the shards that have not confirmed their copy yet. Of a read: the shards whose rows or events may "
+      "lack a committed change.");
   add("Preference-Applied", text, "`wait=` and the maximum wait that was applied, in seconds.");
   add("Link", text, "RFC 8288. Of a list: its pages first, prev, next and last. Of a change: the children that it creates, as related.");
   add("Crema-Stale-Shards", text, "These shards are unavailable: `0, 3`. Their rows are from a copy, which may lack their last changes.");

@@ -488,6 +488,7 @@ void add_events(json& document, const system_declaration& system, const server_s
                                     query("context", context_names(system), "Only events of this context."),
                                     query("id", positive, "Only events of aggregates with this number.")});
   paths["/events"]["get"] = stream_operation("events", "The events of the whole system", 409, filters);
+  paths["/events"]["get"]["responses"]["200"]["headers"]["Crema-Pending-Shards"] = header_ref("Crema-Pending-Shards");
   add_groups(paths, settings);
   const auto tree = ok("Every conversation in which the resource took part.", as_json(schema_ref("causalTree")));
   for (const auto& c : system.contexts) {
@@ -756,7 +757,7 @@ void add_paths(json& document, std::span<const fixed_path> rows, const system_de
   for (const auto& c : system.contexts)
     if (c.resource && c.is_pending) add_waiting(document["paths"], *c.resource);
   for (const auto& c : system.contexts)
-    if (c.resource) add_response_header(document["paths"], *c.resource, "Crema-Pending-Shards");
+    if (c.resource && c.is_reference_data) add_response_header(document["paths"], *c.resource, "Crema-Pending-Shards");
   for (const auto& c : system.contexts)
     if (c.parent) add_response_header(document["paths"], *system.contexts[c.parent->context].resource, "Link");
   for (const auto& c : system.contexts)

@@ -283,7 +283,7 @@ class shard_recovery : public base_actor {
   // Returns false if the journal refuses.
   bool carry_out(const recovered_verdict& v) const {
     const auto root = v.root != 0 ? std::optional(storage::record_ref{v.chain.shard, v.root}) : std::nullopt;
-    return shared_.transactions.carry_out(v.chain, root, v.participants);
+    return shared_.transactions.carry_out(v.chain, root, v.participants).has_value();
   }
 
   // The pending steps end only now, when it is known which of their messages have arrived before.

@@ -53,7 +53,7 @@ void encode_open_entry(const journal_record& open, wire::writer& out) {
 std::vector<open_entry> read_open_entries(const snapshot& s, const open_query& wanted) {
   const auto context = wanted.context.value_or(stored_id{});
   const auto number = wanted.key.empty() ? wanted.number : read_number(s, table::index, unique_key(context, wanted.key)).value_or(0);
-  auto prefix = wanted.context ? intents_prefix(context) : std::string(1, verdict_mark);
+  auto prefix = wanted.context ? intents_prefix(context) : std::string(1, wanted.all_intents ? intent_mark : verdict_mark);
   if (number != 0) prefix += number_key(number);
   const auto is_wanted = [&](std::string_view key) {
     return wanted.key.empty() || number != 0 ||
@@ -61,8 +61,8 @@ std::vector<open_entry> read_open_entries(const snapshot& s, const open_query& w
   };
   std::vector<open_entry> found;
   const auto at = open_lane(s, prefix);
-  for (bool there = at->seek(wanted.context ? prefix : prefix + number_key(wanted.verdicts_from)); there && at->key().starts_with(prefix);
-       there = at->next())
+  for (bool there = at->seek(wanted.verdicts_from == 0 ? prefix : prefix + number_key(wanted.verdicts_from));
+       there && at->key().starts_with(prefix); there = at->next())
     if (is_wanted(at->key())) found.push_back({sequence_in_open_key(at->key()), chain_in_open_entry(at->value())});
   return found;
 }

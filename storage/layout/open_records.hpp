@@ -30,13 +30,14 @@ struct open_entry {
   std::optional<chain_id> chain;  ///< as in storage::intent, or the verdict
 };
 
-/// Selects the intents of a context, or verdicts.
+/// Selects the intents of a context, all intents, or verdicts.
 struct open_query {
   std::optional<stored_id> context{};  ///< nothing: verdicts
   std::uint64_t number = 0;            ///< only the intents of this aggregate; 0: of all
   /// In place of `number`. If no aggregate has this key, an intent may create it, so the intents of all new aggregates are selected.
   std::string key{};
   std::uint64_t verdicts_from = 0;  ///< a sequence
+  bool all_intents = false;         ///< in place of the other members
 };
 
 /// Throws decode_error.

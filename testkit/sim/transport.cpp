@@ -106,7 +106,7 @@ exchange_ptr transport::send(std::string_view bytes) {
     if (why)
       answer(
           *waiting, [&] { return render(*why, waiting->request); }, false);
-    else if (systems_.find(waiting->request.target)->shows_rows(waiting->request))
+    else if (systems_.find(waiting->request.target)->awaits_steps(waiting->request))
       facade_.await_committed_steps(reads, {}, go);
     else
       route(waiting);

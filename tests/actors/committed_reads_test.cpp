@@ -74,7 +74,7 @@ struct kitchen : testing::stepped_shards {
       facades.push_back(&(*this)[s].node());
       resolver.add({*facades.back(), [this, s](const storage::open_query& wanted, bool, const cluster::open_entries_handler& done) {
                       const auto answer = [=, this] { done(cluster::open_entries_in(*(*this)[s].disk(), wanted)); };
-                      wanted.context || !read_verdicts ? answer() : read_verdicts(answer, done);
+                      wanted.context || wanted.all_intents || !read_verdicts ? answer() : read_verdicts(answer, done);
                     }});
     }
     router.emplace(cluster::shard_router::parts{.shards = facades, .rows_max = 100, .intents = &resolver});
@@ -126,7 +126,7 @@ struct kitchen : testing::stepped_shards {
                     [tell](const auto& row, shard_mask pending) { tell((*row)->row.template as<dish>()->count, pending); });
       return told;
     }
-    const auto reads = how == "key" ? scope_of_key(router->system(), dishes, key) : query_scope{dishes};
+    const auto reads = how == "key" ? scope_of_key(router->system(), dishes, key) : how == "list" ? query_scope{dishes} : query_scope{};
     router->await_committed_steps(reads, {}, [this, tell, key](shard_mask pending) {
       std::int64_t sum = 0;
       for (const auto& [id, d] : rows<dish>("dish")) sum += d.name == key ? d.count : 0;
@@ -148,7 +148,7 @@ struct kitchen : testing::stepped_shards {
   std::optional<cluster::shard_router> router;
 };
 
-const char* each_read() { return GENERATE("number", "key", "list"); }
+const char* each_read() { return GENERATE("number", "key", "list", "all events"); }
 
 TEST_CASE("committed reads: given a transaction that its coordinator shows, then a read of a participant waits for its step") {
   kitchen k;

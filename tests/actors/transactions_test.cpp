@@ -976,26 +976,14 @@ TEST_CASE("transactions: given that no reply or no abort arrives, then the chain
   b.check_no_trace();
 }
 
-// Read your writes
+// After the commit
 
-TEST_CASE("transactions: when a client gets its answer, every aggregate of the chain shows its step") {
-  bank b(each_layout());
-  const auto sent = b.home(1).send("account", 1, changing(-5, {change(2, 5), forward(2, 3, 2)}));
-  while (!sent->done()) REQUIRE(b.step());
-  CHECK(b.gains() == by_account{{1, -5}, {2, 3}, {3, 2}});
-  CHECK(sent->answer->pending_shards.empty());
-}
-
-TEST_CASE("transactions: given a shard that does not get the verdict, then the answer waits for a second, and names that shard") {
+TEST_CASE("transactions: the response does not wait for a verdict, and the steps follow it") {
   bank b(3);
-  b.intercepts = [](const testing::shard_message& batch) { return batch.to() == 2 && carries(batch, ask_message::kind::commit); };
+  b.lose_all(ask_message::kind::commit);
   const auto sent = b.begin(1, changing(-5, {change(2, 3), change(3, 2)}));
-  b.pass(990ms);
-  CHECK(outcome_of(sent) == "waits");
-  b.pass(20ms);
   REQUIRE(outcome_of(sent) == "ok");
-  CHECK(sent->answer->pending_shards == std::vector<shard_id>{2});
-  CHECK(b.gains() == by_account{{1, -5}, {3, 2}});
+  CHECK(b.gains() == by_account{{1, -5}});
   CHECK(b.settle() == by_account{{1, -5}, {2, 3}, {3, 2}});
 }
 

@@ -84,9 +84,12 @@ result<outcome> decide(const transaction&, const run& c, const given& g) {
 system_declaration declare() {
   system_builder s("lists");
   s.context<transaction>("transaction", "transaction", "transactions").handles<run>().records<committed>().asks<perform>().on_create<run>();
-  s.context<list>("list", "list", "lists").handles<perform>().records<appended>().asks<perform>().keyed_by<perform>([](const auto& c) {
-    return std::to_string(c.operations.front().key);
-  });
+  s.context<list>("list", "list", "lists")
+      .handles<perform>()
+      .records<appended>()
+      .asks<perform>()
+      .keyed_by<perform>([](const auto& c) { return std::to_string(c.operations.front().key); })
+      .on_action<perform>("perform");
   return std::move(s).build();
 }
 

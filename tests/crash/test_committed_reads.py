@@ -58,6 +58,30 @@ def test_a_read_of_a_participant_shows_the_step_once_the_coordinator_does(bank):
         assert payment.result().status_code == 201
 
 
+def test_the_request_after_a_response_finds_a_participant_that_its_shard_has_yet_to_record(tmp_path):
+    with Microservices(tmp_path, "lists", {"http.managementToken": TOKEN, "faults.enabled": "true"}) as system:
+        gateway = system.start().gateway
+        shard = next(m["shards"][0] for m in system.status(gateway)["microservices"] if m["name"] == "list")
+
+        def append(key):
+            return {"operations": [{"kind": "append", "key": key, "value": 1}]}
+
+        def create_list(key):
+            created = answered(lambda: gateway.post("/transactions", json={"rounds": [{"asks": [append(key)]}]}, headers={"Idempotency-Key": str(key)}))
+            assert created.status_code == 201, created.text
+
+        create_list(1)
+        slow = {"target": "journal", "kind": "slow", "delayMinMs": 200, "delayMaxMs": 200}
+        assert gateway.post("/actuator/faults", params={"shard": shard}, headers=gateway.as_manager, json=slow).status_code == 201
+        for key, path in {2: "/lists/key/2", 3: "/lists/3"}.items():
+            create_list(key)
+            answer = gateway.post(path + "/perform", json=append(key))
+            assert answer.status_code == 200 or PENDING in answer.headers, answer.text
+        create_list(4)
+        events = gateway.get("/events", headers=gateway.as_manager)
+        assert events.text.count('"Appended"') == 6 or PENDING in events.headers
+
+
 def test_while_the_coordinator_is_down_a_row_with_an_intent_says_that_it_may_be_stale(bank):
     accounts = bank.system.nodes["account"]
     bank.delay_commits("transfer", 20_000)

@@ -11,7 +11,7 @@
 
 namespace crema::actors {
 
-/// Keeps the locks of one context's recently used aggregates alive. A lock has its aggregate's state and number, so the next command
+/// Keeps the locks of a shard's recently used aggregates alive. A lock has its aggregate's state and number, so the next command
 /// needs no read from the store. A full cache replaces a lock by the clock algorithm. Thread-safe.
 class lock_cache {
  public:

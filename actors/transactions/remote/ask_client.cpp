@@ -49,7 +49,7 @@ class ask_client : public base_actor {
     return handle([this](outgoing_ask& ask) { receive(std::move(ask)); },
                   [this](const incoming<to_ask_client>& m) { receive(m.from, m.what.content); }, [this](send_items) { flush(); },
                   [this](const chain_committed& m) { send_verdicts(m.id); },
-                  [this](const chain_notice& m) { queue_for_each(m.shards, m.item); }, [](const verdict_deadline&) {},
+                  [this](const chain_notice& m) { queue_for_each(m.shards, m.item); },
                   [this](const response_to<ask_server_probe>& reply) {
                     if (!probes_.accept(reply)) return;
                     note_answer(reply.from);

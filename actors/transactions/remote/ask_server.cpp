@@ -1,6 +1,7 @@
 #include "actors/transactions/remote/ask_server.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <list>
 #include <map>
 #include <memory>
@@ -25,6 +26,8 @@ using items_by_shard = std::map<shard_id, ask_message>;
 // The replies that wait for a commit. The journal's thread sends them, which saves a hand-over. Thread-safe.
 class waiting_replies {
  public:
+  static constexpr auto no_barrier = std::numeric_limits<std::uint64_t>::max();
+
   struct reply {
     shard_id to = 0;
     ask_message::item item;
@@ -212,10 +215,15 @@ class ask_server : public base_actor {
                         is_early ? std::nullopt : std::optional(std::move(span))});
   }
 
-  // Its root sends the verdict again until it is confirmed.
+  // Its root sends the verdict again until it is confirmed. No client waits for the confirmation, so it hastens no commit. Without a step
+  // to commit, only a barrier proves that this node still leads the shard, and so knows all of the transaction's intents.
   void commit(const ask_message::item& item) try {
-    if (shared_.transactions.carry_out(item.chain, storage::record_ref{item.chain.shard, item.number}, decode_participants(item.body)))
-      reply_when_durable({item.chain.shard, {kind::committed, item.chain}});
+    const auto last_step =
+        shared_.transactions.carry_out(item.chain, storage::record_ref{item.chain.shard, item.number}, decode_participants(item.body));
+    if (!last_step) return;
+    if (*last_step == 0) return reply_when_durable({item.chain.shard, {kind::committed, item.chain}});
+    replies_->add({item.chain.shard, {kind::committed, item.chain}, nullptr, *last_step, {}, waiting_replies::no_barrier});
+    shared_.journal.when_durable(*last_step, [replies = replies_] { replies->send_durable(); });
   } catch (const std::exception& e) {
     telemetry::log(telemetry::level::error, "a step of a committed chain cannot be recorded, and is retried", {{"error", e.what()}});
   }
