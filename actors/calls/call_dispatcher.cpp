@@ -52,7 +52,6 @@ struct notifications_consumed {
 };
 struct result_on_disk {
   storage::outbox_ref ref;
-  std::optional<std::string> receiver = {};  // nullopt: the calls queued after it were already released
 };
 struct on_disk_now {};
 
@@ -79,7 +78,7 @@ class return_address {
 struct call_attempt {
   pending_call* state;
   stored_message_ptr message;
-  bool is_retry = false;                    // its receiver has failed before
+  bool is_retry = false;                    // it has failed before
   std::optional<http_request> lookup = {};  // set: the next request is this one, and belongs to the call's lookup
   std::uint32_t lookup_requests = 0;        // in this attempt
   bool is_repeatable = true;                // at the start of this attempt
@@ -87,12 +86,6 @@ struct call_attempt {
   std::int64_t began_us = 0;                // when the current request began
 
   bool is_notification() const { return message->payload.as<notification>() != nullptr; }
-
-  // The unit of backoff: the notifications to one person, or else one group. An empty `to` names no person.
-  std::string receiver() const {
-    const auto* n = message->payload.as<notification>();
-    return n != nullptr && !n->to.empty() ? n->to : std::to_string(state->group);
-  }
 };
 
 class call_dispatcher : public base_actor {
@@ -125,7 +118,7 @@ class call_dispatcher : public base_actor {
                     consume_delivered();
                   },
                   [this](const result_on_disk& m) {
-                    if (m.receiver) calls_.release_successors(calls_[m.ref], m.receiver);
+                    calls_.release_successor(calls_[m.ref]);
                     forget(m.ref);
                     dispatch();
                   },
@@ -229,26 +222,21 @@ class call_dispatcher : public base_actor {
     return take_retry() || take_released() || take_next();
   }
 
-  // Retries a receiver whose backoff has ended. Concurrent retries are limited, so that they do not block other receivers.
+  // Retries a call whose backoff has ended. Concurrent retries are limited, so that they do not block other calls.
   bool take_retry() {
     if (retries_in_flight_ >= std::max(1U, slots_ / 2) || !calls_.next_retry_ms()) return false;
-    const auto due = calls_.take_retry(shared_.time.steady_ms());
-    if (!due) return false;
-    if (auto message = read_again(due->second->ref))
-      make_ready({due->second, std::move(message), true});
-    else
-      drop_consumed(*due->second, due->first);
-    return true;
+    return take(calls_.take_retry(shared_.time.steady_ms()), true);
   }
 
-  // Starts a call that waited for its receiver or its group.
-  bool take_released() {
-    auto* const next = calls_.take_released();
+  // Starts a call that waited for its group, or for the end of a pause.
+  bool take_released() { return take(calls_.take_released(), false); }
+
+  bool take(pending_call* next, bool is_retry) {
     if (next == nullptr) return false;
     if (auto message = read_again(next->ref))
-      take_unless_backing_off({next, std::move(message)});
+      make_ready({next, std::move(message), is_retry});
     else
-      drop_consumed(*next, std::nullopt);
+      drop_consumed(*next);
     return true;
   }
 
@@ -261,13 +249,9 @@ class call_dispatcher : public base_actor {
       return false;
     }
     if (auto& next = calls_[m->ref]; next.phase() == call_phase::received && calls_.enter(next, message_groups::name_of(*m)))
-      take_unless_backing_off({&next, m});
+      make_ready({&next, m});
     waiting_.pop_front();
     return true;
-  }
-
-  void take_unless_backing_off(call_attempt c) {
-    if (!calls_.join_backoff(*c.state, c.receiver())) make_ready(std::move(c));
   }
 
   void make_ready(call_attempt c) {
@@ -276,9 +260,9 @@ class call_dispatcher : public base_actor {
   }
 
   // The call has left the outbox while it waited, because an operator has resolved it.
-  void drop_consumed(pending_call& c, const std::optional<std::string>& receiver) {
+  void drop_consumed(pending_call& c) {
     c.move_to(call_phase::ending);
-    calls_.release_successors(c, receiver);
+    calls_.release_successor(c);
     forget(c.ref);
   }
 
@@ -428,7 +412,7 @@ class call_dispatcher : public base_actor {
     }
     const bool is_new_notification = c.is_notification() && c.message->call->recorded_at > status_.service.restored_at;
     if (status_.service.paused && !declared(c).only_reads && !is_new_notification) {
-      calls_.pause(*c.state, c.receiver());
+      calls_.pause(*c.state);
       return true;
     }
     const auto missing = shared_.transport ? shared_.transport->missing_setting(context_) : "this node cannot call external services";
@@ -556,9 +540,10 @@ class call_dispatcher : public base_actor {
     if (v.is == verdict_kind::succeeded || v.is == verdict_kind::failed || v.is == verdict_kind::unknown) return end(c, std::move(v));
     retried_counter_.add();
     if (const auto limit = v.is == verdict_kind::unauthorized ? std::nullopt : reached_limit(c))
-      return give_up(c, *limit + "; last error: " + v.reason, requested_delay);
+      return end(c, call_verdict::unknown(*limit + "; last error: " + v.reason));
     const auto pause_max = c.message->call ? settings_.unknown_after : shared_.settings.notify_age_max - age_of(c);
-    postpone(c, v.reason, std::min(pause_after_failure(c.receiver(), requested_delay), pause_max));
+    const auto pause = process::backoff(c.state->tries, settings_.retry_min, settings_.retry_max, shared_.random.next());
+    postpone(c, v.reason, std::min(std::max(pause, requested_delay.value_or(pause)), pause_max));
   }
 
   std::optional<std::string> reached_limit(call_attempt& c) const {
@@ -572,37 +557,23 @@ class call_dispatcher : public base_actor {
     return std::nullopt;
   }
 
-  milliseconds pause_after_failure(const std::string& receiver, std::optional<milliseconds> requested_delay) {
-    const auto pause = process::backoff(calls_.count_failure(receiver), settings_.retry_min, settings_.retry_max, shared_.random.next());
-    return std::max(pause, requested_delay.value_or(pause));
-  }
-
   void postpone(const call_attempt& c, const std::string& reason, milliseconds pause) {
     const auto until_ms = shared_.time.steady_ms() + pause.count();
     shared_.failed.add(c.state->ref, reason, until_ms);
-    calls_.back_off(*c.state, c.receiver(), until_ms);
-  }
-
-  void give_up(const call_attempt& c, const std::string& reason, std::optional<milliseconds> requested_delay) {
-    if (c.message->call) return end(c, call_verdict::unknown(reason));
-    const auto receiver = c.receiver();  // its other notifications keep backing off
-    const auto pause = pause_after_failure(receiver, requested_delay);
-    c.state->move_to(call_phase::ending);
-    record_result(c, call_verdict::unknown(reason), [to = reply_to_, ref = c.state->ref] { to->tell(result_on_disk{ref}); });
-    calls_.delay_successors(*c.state, receiver, shared_.time.steady_ms() + pause.count());
+    calls_.back_off(*c.state, until_ms);
   }
 
   // The group's next call is sent only once this result is durable. Otherwise a crash could resend this call after the next one.
   void end(const call_attempt& c, call_verdict v) {
     c.state->move_to(call_phase::ending);
     if (!c.message->call && v.is == verdict_kind::succeeded) return acknowledge(c);
-    record_result(c, std::move(v), [to = reply_to_, m = result_on_disk{c.state->ref, c.receiver()}] { to->tell(m); });
+    record_result(c, std::move(v), [to = reply_to_, m = result_on_disk{c.state->ref}] { to->tell(m); });
   }
 
   // As end(), for a result that resolve() has already appended.
   void end_resolved(const call_attempt& c) {
     c.state->move_to(call_phase::ending);
-    shared_.journal.after_durable(this, result_on_disk{c.state->ref, c.receiver()}, guard_);
+    shared_.journal.after_durable(this, result_on_disk{c.state->ref}, guard_);
   }
 
   // One record removes the call from the outbox, and carries its result: a command to its sender, or else a dead letter.
@@ -698,7 +669,7 @@ class call_dispatcher : public base_actor {
   void acknowledge(const call_attempt& c) {
     succeeded_counter_.add();
     delivered_.push_back(c.state->ref);
-    calls_.release_successors(*c.state, c.receiver());
+    calls_.release_successor(*c.state);
     consume_delivered();
   }
 
@@ -719,8 +690,8 @@ class call_dispatcher : public base_actor {
   }
 
   void publish_status() {
-    status_.failing_receivers.store(calls_.receivers_in_backoff(), std::memory_order_relaxed);
-    status_.waiting_for_receivers.store(calls_.waiting_for_receivers(), std::memory_order_relaxed);
+    status_.failing_receivers.store(calls_.failing_groups(), std::memory_order_relaxed);
+    status_.waiting_for_receivers.store(calls_.waiting_for_retries(), std::memory_order_relaxed);
     if (!context_.service) return;
     if (breaker_.state() == circuit_state::open && reply_to_) wake_at(breaker_.open_until_ms());
     publish_circuit(breaker_, status_.bulkhead, context_.name, shared_.time, last_error_);

@@ -2,7 +2,7 @@
 // time and rate, and has its circuit breaker.
 //
 // A call is attempted only once its record is durable. The record with its result removes it from the outbox. The calls of one group keep
-// their order. Failed attempts are retried with a backoff per receiver. A call in backoff holds no slot, and retries use at most half of
+// their order. Failed attempts are retried after a backoff. A call in backoff holds no slot, and retries use at most half of
 // the slots, so a call that always fails blocks only its own group.
 #pragma once
 

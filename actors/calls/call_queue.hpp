@@ -1,18 +1,17 @@
 // Holds the state of each pending call, and decides whose turn it is. Pure: time is passed in.
 //
-// A call has one pending_call, whose address is stable until erase(). Its phase tells which list refers to it. A receiver is the unit of
-// backoff (failing_receivers.hpp), and a group is the unit of order (message_groups.hpp).
+// A call has one pending_call, whose address is stable until erase(). Its phase tells which list refers to it. Only the first call of a
+// group is attempted (message_groups.hpp). After a failure it backs off alone, so it delays nothing but its own group.
 #pragma once
 
 #include <boost/unordered/unordered_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <string>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "actors/calls/failing_receivers.hpp"
 #include "actors/calls/message_groups.hpp"
 #include "actors/calls/pending_call.hpp"
 
@@ -41,97 +40,72 @@ class call_queue {
     released_.pop_front();
     return next;
   }
-  /// Returns a receiver whose backoff has ended, and the eligible call that probes it.
-  std::optional<std::pair<std::string, pending_call*>> take_retry(std::int64_t now_ms) {
-    auto due = failing_.take_due(now_ms);
-    if (due) due->second->move_to(call_phase::eligible);
-    return due;
-  }
-  /// Queues an eligible call and returns true if its receiver is in backoff.
-  bool join_backoff(pending_call& c, const std::string& receiver) {
-    if (!failing_.is_backing_off(receiver)) return false;
-    c.move_to(call_phase::backing_off);
-    failing_.add(receiver, c);
-    return true;
+  /// Returns the next call whose backoff has ended, or null.
+  pending_call* take_retry(std::int64_t now_ms) {
+    if (backing_off_.empty() || backing_off_.begin()->first > now_ms) return nullptr;
+    auto& due = calls_.at(backing_off_.begin()->second);
+    backing_off_.erase(backing_off_.begin());
+    due.move_to(call_phase::eligible);
+    return &due;
   }
 
-  /// Returns the number of the receiver's consecutive backoffs, including the one that must follow.
-  std::uint32_t count_failure(const std::string& receiver) { return failing_.count_failure(receiver); }
   /// Retries the call at `until_ms`, on the steady clock.
-  void back_off(pending_call& c, const std::string& receiver, std::int64_t until_ms) {
+  void back_off(pending_call& c, std::int64_t until_ms) {
     c.move_to(call_phase::backing_off);
     groups_.mark_failed(c.group);
-    failing_.back_off(receiver, &c, until_ms);
+    backing_off_.emplace(until_ms, c.ref);
   }
   /// Ends the backoff of the calls whose outbox_ref is chosen.
   template <class IsChosen>
   void end_backoff(const IsChosen& is_chosen, std::int64_t now_ms) {
-    failing_.wake(is_chosen, now_ms);
+    for (const auto& [until_ms, ref] : std::exchange(backing_off_, {})) backing_off_.emplace(is_chosen(ref) ? now_ms : until_ms, ref);
   }
   bool is_backing_off(const storage::outbox_ref& ref) const {
     const auto at = calls_.find(ref);
     return at != calls_.end() && at->second.phase() == call_phase::backing_off;
   }
 
-  void pause(pending_call& c, std::string receiver) {
+  void pause(pending_call& c) {
     c.move_to(call_phase::paused);
-    paused_.emplace_back(&c, std::move(receiver));
+    paused_.push_back(&c);
   }
   void release_paused() {
-    for (const auto& [c, receiver] : std::exchange(paused_, {})) {
-      release(*c);
-      release_receiver(receiver);
-    }
+    for (auto* const c : std::exchange(paused_, {})) release(*c);
   }
 
-  /// Releases the calls that waited for this call, or for its receiver if one is given.
-  void release_successors(const pending_call& ended, const std::optional<std::string>& receiver) {
-    if (auto* const next = advance_group(ended)) release(*next);
-    if (receiver) release_receiver(*receiver);
-  }
-  /// In place of release_successors(): keeps the receiver in backoff, so that its queued calls are not all attempted at once.
-  void delay_successors(const pending_call& ended, const std::string& receiver, std::int64_t until_ms) {
-    if (auto* const next = advance_group(ended)) {
-      next->move_to(call_phase::eligible);
-      next->move_to(call_phase::backing_off);
-      failing_.add(receiver, *next);
-    }
-    failing_.back_off(receiver, nullptr, until_ms);
+  /// Releases the next call of the group.
+  void release_successor(const pending_call& ended) {
+    assert_that(ended.phase() == call_phase::ending, "a group advances only when its first call has a result");
+    if (const auto next = groups_.advance(ended.group)) release(calls_.at(*next));
   }
   /// Call once the result is durable.
   void erase(const storage::outbox_ref& ref) {
     const auto at = calls_.find(ref);
     assert_that(at != calls_.end() && at->second.phase() == call_phase::ending, "a call leaves the outbox once, and with a result");
     calls_.erase(at);
-    assert_that(!calls_.empty() || (groups_.empty() && released_.empty() && paused_.empty() && failing_.waiting() == 0),
+    assert_that(!calls_.empty() || (groups_.empty() && released_.empty() && paused_.empty() && backing_off_.empty()),
                 "no list refers to a call that has ended");
   }
 
-  std::optional<std::int64_t> next_retry_ms() const { return failing_.next_due_ms(); }
+  std::optional<std::int64_t> next_retry_ms() const {
+    return backing_off_.empty() ? std::nullopt : std::optional(backing_off_.begin()->first);
+  }
   std::size_t released() const noexcept { return released_.size(); }
-  std::size_t receivers_in_backoff() const noexcept { return failing_.count(); }
+  std::size_t failing_groups() const noexcept { return groups_.failed(); }
   /// The calls in backoff, and those that are blocked by one of them.
-  std::size_t waiting_for_receivers() const noexcept { return failing_.waiting() + groups_.behind_failed(); }
+  std::size_t waiting_for_retries() const noexcept { return backing_off_.size() + groups_.behind_failed(); }
 
  private:
-  pending_call* advance_group(const pending_call& ended) {
-    assert_that(ended.phase() == call_phase::ending, "a group advances only when its first call has a result");
-    const auto next = groups_.advance(ended.group);
-    return next ? &calls_.at(*next) : nullptr;
-  }
   void release(pending_call& c) {
     c.move_to(call_phase::eligible);
     released_.push_back(&c);
   }
-  void release_receiver(const std::string& receiver) {
-    for (auto* const c : failing_.recovered(receiver)) release(*c);
-  }
 
   boost::unordered_map<storage::outbox_ref, pending_call> calls_;
-  message_groups groups_;                                      // blocked
-  std::deque<pending_call*> released_;                         // eligible
-  failing_receivers failing_;                                  // backing_off
-  std::vector<std::pair<pending_call*, std::string>> paused_;  // paused, with their receivers
+  message_groups groups_;                                               // blocked
+  std::deque<pending_call*> released_;                                  // eligible
+  std::set<std::pair<std::int64_t, storage::outbox_ref>> backing_off_;  // by the end of the backoff
+  std::vector<pending_call*> paused_;
 };
 
 }  // namespace crema::actors

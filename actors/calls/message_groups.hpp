@@ -45,14 +45,19 @@ class message_groups {
   /// Notes a failed attempt of the group's first call.
   void mark_failed(name of) {
     auto& s = all_.at(of);
-    if (!std::exchange(s.has_failed, true)) behind_failed_ += s.later.size();
+    if (std::exchange(s.has_failed, true)) return;
+    ++failed_;
+    behind_failed_ += s.later.size();
   }
   /// Removes the group's first call after its delivery or abandonment, and returns the next.
   std::optional<storage::outbox_ref> advance(name of) {
     const auto at = all_.find(of);
     assert_that(at != all_.end(), "a group advances once for each of its calls");
     auto& s = at->second;
-    if (std::exchange(s.has_failed, false)) behind_failed_ -= s.later.size();
+    if (std::exchange(s.has_failed, false)) {
+      --failed_;
+      behind_failed_ -= s.later.size();
+    }
     if (s.later.empty()) {
       all_.erase(at);
       return std::nullopt;
@@ -62,6 +67,8 @@ class message_groups {
     return next;
   }
   bool empty() const noexcept { return all_.empty(); }
+  /// The groups whose first call has failed.
+  std::size_t failed() const noexcept { return failed_; }
   std::size_t behind_failed() const noexcept { return behind_failed_; }
 
  private:
@@ -70,7 +77,7 @@ class message_groups {
     std::list<storage::outbox_ref> later;  // the calls after the first
   };
   boost::unordered_flat_map<name, group> all_;
-  std::size_t behind_failed_ = 0;
+  std::size_t failed_ = 0, behind_failed_ = 0;
 };
 
 }  // namespace crema::actors

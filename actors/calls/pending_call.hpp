@@ -14,7 +14,7 @@ enum class call_phase : std::uint8_t {
   received,     ///< in the inbox
   blocked,      ///< an earlier call of its group has not ended
   eligible,     ///< the first of its group; waits for a slot
-  backing_off,  ///< its receiver has failed recently
+  backing_off,  ///< its last attempt has failed
   ready,        ///< has a slot; waits for the circuit and the rate limit
   paused,       ///< its service is paused after a restore
   in_flight,    ///< a request is open
@@ -28,7 +28,7 @@ constexpr bool is_valid_transition(call_phase from, call_phase to) noexcept {
     case blocked:
     case backing_off:
     case paused: return to == eligible;
-    case eligible: return to == ready || to == backing_off || to == ending;
+    case eligible: return to == ready || to == ending;
     case ready: return to == in_flight || to == paused || to == backing_off || to == ending;
     case in_flight: return to == ready || to == backing_off || to == ending;
     case ending: break;

@@ -68,8 +68,8 @@ struct context_status {
   std::atomic<std::int64_t> timers{0};               ///< that have not fired
   std::atomic<std::uint64_t> restarts{0};
   std::atomic<std::uint64_t> dead_letters{0};
-  std::atomic<std::uint64_t> failing_receivers{0};      ///< call receivers whose last attempt failed
-  std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< calls queued for those receivers
+  std::atomic<std::uint64_t> failing_receivers{0};      ///< groups of calls whose last attempt failed
+  std::atomic<std::uint64_t> waiting_for_receivers{0};  ///< the calls that wait in those groups
   std::atomic<int> lanes_closed{0};                     ///< partitions that do not take requests yet, or their bulkhead
   std::atomic<std::uint64_t> last_id{0};                ///< highest number allocated
   /// By view: its committed rows show all records before this sequence.

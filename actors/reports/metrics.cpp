@@ -52,8 +52,9 @@ std::function<void()> metrics_sampler(services& shared, const guarded_clock& tim
       gauge("crema_service_refusing", "1: an external service has refused several calls in a row", is_refusing, of);
       gauge("crema_call_oldest_age_seconds", "Age of the oldest call that has no result yet", age_s, of);
     } else {
-      gauge("crema_notification_receivers_failing", "Recipients whose recent notifications failed", value_of(c.failing_receivers), of);
-      gauge("crema_notifications_waiting", "Notifications waiting for a retry to their recipient", value_of(c.waiting_for_receivers), of);
+      gauge("crema_notification_receivers_failing", "Recipients with a failing notification, once per subject",
+            value_of(c.failing_receivers), of);
+      gauge("crema_notifications_waiting", "Notifications that wait for a retry, or behind one", value_of(c.waiting_for_receivers), of);
     }
     gauge("crema_bulkhead_state", "0 closed, 1 open, 2 half open", value_of(c.bulkhead.state), of);
     gauge("crema_bulkhead_in_flight", "Slots in use", value_of(c.bulkhead.in_flight), of);

@@ -274,6 +274,19 @@ TEST_CASE("notifications: given free places, then what one person is told about 
   CHECK(texts(n) == std::multiset<std::string>{"to bert: the same thing", "to ann: another thing"});
 }
 
+TEST_CASE("notifications: a notification that keeps failing delays only those to the same person about the same thing") {
+  plain_node n(places(4));
+  n.sink->answers = [](const outgoing_notification& o) {
+    return o.text == "to ann: first" ? delivery_report{verdict::retry, "busy"} : delivery_report{verdict::succeeded};
+  };
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: first"}).refused);
+  n.advance(milliseconds(1000));
+  REQUIRE_FALSE(n.ask("account", 1, deposit{1, "to ann: second"}).refused);
+  REQUIRE_FALSE(n.ask("account", {}, deposit{1, "to ann: another thing"}).refused);
+  CHECK(texts(n) == std::multiset<std::string>{"to ann: another thing"});
+  CHECK(testing::health_of(n)["notifications"]["waitingForRetry"] == 2);
+}
+
 TEST_CASE(
     "notifications: given attempts that randomly fail, are rejected or are abandoned, then the order per person and subject is kept") {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
