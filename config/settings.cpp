@@ -294,7 +294,8 @@ void bind_bulkhead(const binder& bind, const std::string& name, actors::bulkhead
   bind(s.window_calls_min, at + "windowCallsMin", integer(1, 1000000),
        "Minimum number of calls in the window before these rates can open the circuit. It also opens after this many consecutive failures "
        "if no call has succeeded for callTimeoutMs.");
-  bind(s.failure_rate_percent, at + "failureRatePercent", integer(1, 100, "%"), "Percentage of failed calls at which the circuit opens.");
+  bind(s.failure_rate_percent, at + "failureRatePercent", integer(1, 100, "%"),
+       "Percentage of failed calls at which the circuit opens. With sign-in, most recent senders must also be failing.");
   bind(s.slow_call, at + "slowCallMs", integer(1, hour_ms, "ms"), "Duration above which a call counts as slow.");
   bind(s.slow_rate_percent, at + "slowRatePercent", integer(1, 100, "%"), "Percentage of slow calls at which the circuit opens.");
   bind(s.consecutive_errors, at + "consecutiveErrors", integer(0, 1000000),

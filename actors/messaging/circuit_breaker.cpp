@@ -11,17 +11,18 @@ namespace {
 constexpr std::size_t window_calls_max = 10000;  // by count as well as by time, so that a burst does not grow it
 }  // namespace
 
+// A durable message has its principal, but rarely its sender.
+process::sender_id circuit_breaker::sender_of(const principal& who, process::sender_id of_request) noexcept {
+  if (who.kind() == principal_kind::guest) return process::sender_id::guest(0, {});
+  const bool is_client = who.kind() == principal_kind::user || who.kind() == principal_kind::device || who.kind() == principal_kind::key;
+  return is_client && !who.id().empty() ? process::sender_id::user(who.id()) : of_request;
+}
+
 void circuit_breaker::advance(std::int64_t now_ms) {
   if (state_ != circuit_state::open || open_for_ms(now_ms) > 0) return;
   state_ = circuit_state::half_open;
   half_opened_ms_ = now_ms;
   probes_out_ = probes_good_ = 0;
-}
-
-void circuit_breaker::note_sender(process::sender_id sender, std::int64_t now_ms) {
-  if (std::exchange(last_sender_, sender.origin()).value_or(sender.origin()) == sender.origin()) return;
-  has_several_senders_until_ms_ = now_ms + memory_ms();
-  if (was_opened_by_one_) close();
 }
 
 bool circuit_breaker::admit(std::int64_t now_ms) {
@@ -41,41 +42,48 @@ void circuit_breaker::report(std::int64_t now_ms, call_health result, std::int64
     if (state_ == circuit_state::half_open && probes_out_ > 0) --probes_out_;
     return;
   }
-  if (!failed && !slow) {
-    failing_sender_.reset();
-    have_several_failed_ = false;
-  }
+  add({now_ms, failed, slow, of ? of->sender.bits : 0});
+  drop_older_than(now_ms - settings_.window.count());
   if (state_ == circuit_state::half_open) {
-    if (failed || slow) {
+    if (!failed && !slow) {
+      if (++probes_good_ >= settings_.half_open_probes) close();
+    } else if (most_senders_fail()) {
       counts_ = {1, failed ? 1U : 0U, slow ? 1U : 0U};
       open(now_ms);
-    } else if (++probes_good_ >= settings_.half_open_probes) {
-      close();
+    } else if (probes_out_ > 0) {
+      --probes_out_;
     }
     return;
   }
   errors_in_a_row_ = failed ? errors_in_a_row_ + 1 : 0;
   if (!failed) last_success_ms_ = now_ms;
-  calls_.push_back({now_ms, failed, slow});
-  ++counts_.calls;
-  counts_.failed += failed ? 1U : 0U;
-  counts_.slow += slow ? 1U : 0U;
-  drop_older_than(now_ms - settings_.window.count());
-  if (!too_many(now_ms)) return;
+  if (!too_many(now_ms) || !most_senders_fail()) return;
   open(now_ms);
   charged_until_ms_.clear();  // any of them may fail a probe, once
 }
 
-// Charges all three. Each is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
+// Charges both. Each is forgotten when it has not failed for a window, not counting the time in which the circuit may be open.
 bool circuit_breaker::was_charged(const call_details& of, std::int64_t now_ms) {
   if (charged_until_ms_.size() >= window_calls_max) charged_until_ms_.clear();
   const auto charge = [&](std::uint64_t unit) { return std::exchange(charged_until_ms_[unit], now_ms + memory_ms()) > now_ms; };
   const bool is_retry = of.origin != 0 && charge(of.origin);
-  const auto sender = of.sender.origin();
-  have_several_failed_ = std::exchange(failing_sender_, sender).value_or(sender) != sender || have_several_failed_;
-  const bool may_be_load_test = !of.sender.has_budget() && now_ms >= has_several_senders_until_ms_;
-  const bool is_of_one_sender = sender != 0 && charge(sender) && !have_several_failed_ && !may_be_load_test;
-  return charge(of.aggregate) || is_retry || is_of_one_sender;
+  return (of.aggregate != 0 && charge(of.aggregate)) || is_retry;
+}
+
+void circuit_breaker::add(const call& c) {
+  calls_.push_back(c);
+  ++counts_.calls;
+  counts_.failed += c.failed ? 1U : 0U;
+  counts_.slow += c.slow ? 1U : 0U;
+  recent_sender unknown;
+  auto& sender = c.sender != 0 ? known_senders_[c.sender] : unknown;
+  if (sender.calls++ == 0) ++senders_;
+  if (std::exchange(sender.fails, c.failed || c.slow)) --failing_senders_;
+  if (sender.fails) ++failing_senders_;
+}
+
+bool circuit_breaker::most_senders_fail() const noexcept {
+  return known_senders_.empty() || (failing_senders_ >= failing_senders_min && 2 * failing_senders_ > senders_);
 }
 
 std::int64_t circuit_breaker::open_for_ms(std::int64_t now_ms) const noexcept {
@@ -84,10 +92,17 @@ std::int64_t circuit_breaker::open_for_ms(std::int64_t now_ms) const noexcept {
 
 void circuit_breaker::drop_older_than(std::int64_t ms) {
   while (!calls_.empty() && (calls_.front().at_ms <= ms || calls_.size() > window_calls_max)) {
-    --counts_.calls;
-    counts_.failed -= calls_.front().failed ? 1U : 0U;
-    counts_.slow -= calls_.front().slow ? 1U : 0U;
+    const auto c = calls_.front();
     calls_.pop_front();
+    --counts_.calls;
+    counts_.failed -= c.failed ? 1U : 0U;
+    counts_.slow -= c.slow ? 1U : 0U;
+    recent_sender unknown{1, c.failed || c.slow};
+    auto& sender = c.sender != 0 ? known_senders_.at(c.sender) : unknown;
+    if (--sender.calls > 0) continue;
+    --senders_;
+    if (sender.fails) --failing_senders_;
+    known_senders_.erase(c.sender);
   }
 }
 
@@ -105,15 +120,15 @@ void circuit_breaker::open(std::int64_t now_ms) {
   close();
   state_ = circuit_state::open;
   opened_ms_ = now_ms;
-  was_opened_by_one_ = last_sender_.value_or(0) != 0 && now_ms >= has_several_senders_until_ms_;
 }
 
 void circuit_breaker::close() {
   state_ = circuit_state::closed;
   calls_.clear();
+  known_senders_.clear();
+  senders_ = failing_senders_ = 0;
   counts_ = {};
   errors_in_a_row_ = 0;
-  was_opened_by_one_ = false;
 }
 
 void publish_circuit(const circuit_breaker& breaker, bulkhead_status& status, const std::string& context, const clock& time,

@@ -1,10 +1,9 @@
 // A circuit breaker: stops asks to a failing or slow partner for a while. Pure: time is passed in. Not thread-safe.
 //
 // The circuit judges the partner as a whole. So an aggregate that keeps failing or being slow counts once, and so does a request that is
-// retried. A sender counts once, too, until a second one has failed since the last success.
-//
-// A load test must open the circuit. So each call of an unknown sender counts, and each call of a staff member who is the only sender. In
-// that case, the first call of another sender closes the circuit.
+// retried. And it opens, or opens again after a probe, only if the last call of most recent senders has failed or was slow, and those are
+// at least `failing_senders_min`. A call without a known sender counts as a sender of its own. If no sender is known, as in a load test
+// without sign-in, the thresholds alone decide.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include <crema/principal.hpp>
 #include "actors/dispatch/context_status.hpp"
 #include "actors/execution/clock.hpp"
 #include "actors/settings.hpp"
@@ -28,19 +28,23 @@ enum class call_health : std::uint8_t {
 
 class circuit_breaker {
  public:
+  /// More than one person has at hand, who can call with an account and as a guest.
+  static constexpr std::uint32_t failing_senders_min = 3;
+
+  /// The sender that a call counts for. All guests are one sender, because a guest can have any number of keys and addresses.
+  static process::sender_id sender_of(const principal& who, process::sender_id of_request) noexcept;
+
   explicit circuit_breaker(const bulkhead_settings& s) : settings_(s) {}
 
   /// An open circuit becomes half open when its time has passed.
   void advance(std::int64_t now_ms);
-  /// A call has arrived.
-  void note_sender(process::sender_id sender, std::int64_t now_ms);
   /// Whether a call may proceed now. A half-open circuit limits concurrent probes.
   bool admit(std::int64_t now_ms);
   struct call_details {
-    std::uint64_t aggregate = 0;  ///< any number that identifies it
+    std::uint64_t aggregate = 0;  ///< any number that identifies it; 0: the call has reached none
     std::int64_t admitted_ms = 0;
-    std::uint64_t origin = 0;  ///< identifies the request or message that has caused the call; 0: unknown
-    process::sender_id sender = {};
+    std::uint64_t origin = 0;        ///< identifies the request or message that has caused the call; 0: unknown
+    process::sender_id sender = {};  ///< from sender_of()
   };
   /// Each admitted call reports once. `duration_ms`: the partner's own time.
   void report(std::int64_t now_ms, call_health result, std::int64_t duration_ms, std::optional<call_details> of = {});
@@ -60,8 +64,15 @@ class circuit_breaker {
     std::int64_t at_ms;
     bool failed;
     bool slow;
+    std::uint64_t sender;  // 0: unknown
+  };
+  struct recent_sender {
+    std::uint32_t calls = 0;
+    bool fails = false;  // in its last call
   };
   bool was_charged(const call_details& of, std::int64_t now_ms);
+  void add(const call& c);
+  bool most_senders_fail() const noexcept;
   std::int64_t memory_ms() const noexcept { return (settings_.window + settings_.open_time).count(); }
   void drop_older_than(std::int64_t ms);
   bool too_many(std::int64_t now_ms) const noexcept;
@@ -71,11 +82,9 @@ class circuit_breaker {
   const bulkhead_settings settings_;
   circuit_state state_ = circuit_state::closed;
   std::deque<call> calls_;
-  std::map<std::uint64_t, std::int64_t> charged_until_ms_;     // by aggregate, by origin, and by sender
-  std::optional<std::uint64_t> last_sender_, failing_sender_;  // the second since the last success
-  bool have_several_failed_ = false;                           // likewise
-  std::int64_t has_several_senders_until_ms_ = 0;
-  bool was_opened_by_one_ = false;
+  std::map<std::uint64_t, recent_sender> known_senders_;    // of calls_
+  std::uint32_t senders_ = 0, failing_senders_ = 0;         // likewise, with the unknown senders
+  std::map<std::uint64_t, std::int64_t> charged_until_ms_;  // by aggregate, and by origin
   circuit_counts counts_, at_opening_;
   std::uint32_t errors_in_a_row_ = 0;
   std::int64_t last_success_ms_ = 0;

@@ -159,7 +159,6 @@ class bulkhead : public supervisor {
     const auto now_us = shared_.time.steady_us();
     if (busy_slots_ && !(continued_.empty() && new_.empty())) start_queued(now_us);  // another shard may have left a slot
     d->deadline_ms = std::min(d->deadline_ms, now_us / 1000 + settings_.call_timeout.count());
-    breaker_.note_sender(d->sender, now_us / 1000);
     admit({std::move(d), now_us}, now_us);
   }
 
@@ -268,7 +267,7 @@ class bulkhead : public supervisor {
     const auto aggregate = d.to.key.empty() ? d.to.id : std::hash<std::string>()(d.to.key);
     ask.own_time_since_us = std::make_shared<std::atomic<std::int64_t>>(now_us);
     calls_.emplace(number, call{std::exchange(ask.reply_to, this), std::exchange(ask.number, number), aggregate, ask.origin, now_us,
-                                d.deadline_ms, ask.own_time_since_us, d.sender});
+                                d.deadline_ms, ask.own_time_since_us, circuit_breaker::sender_of(d.principal, d.sender)});
     auto& taken = slots_.try_emplace(aggregate, slot{.since_us = now_us, .chain = chain_tag(d)}).first->second;
     ++taken.calls;
     if (taken.chain != chain_tag(d)) taken.chain = 0;
@@ -425,7 +424,8 @@ class bulkhead : public supervisor {
   void refuse_for_lack_of_slots(const queued_ask& q, std::int64_t now_us) {
     refuse(q, no_slot_for(q));
     if (overdue_slots_ < std::max(slots_.size(), slots_max()) || !breaker_.admit(now_us / 1000)) return;
-    breaker_.report(now_us / 1000, call_health::failure, 0);
+    breaker_.report(now_us / 1000, call_health::failure, 0,
+                    {{0, now_us / 1000, 0, circuit_breaker::sender_of(q.ask->principal, q.ask->sender)}});
     publish();
   }
 

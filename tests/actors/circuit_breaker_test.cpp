@@ -219,33 +219,44 @@ TEST_CASE("circuit breaker: given a half-open one, when calls from before it ope
   CHECK_FALSE(b.admit(510));
 }
 
-TEST_CASE("circuit breaker: a sender counts once, unless a second one fails too, or it is a load test") {
+TEST_CASE("circuit breaker: it opens only if most recent senders fail, and at least three") {
   using process::sender_id;
-  const auto eve = sender_id::user("eve"), kim = sender_id::user("kim"), till = sender_id::staff("till");
+  using enum call_health;
   circuit_breaker b(figures());
   std::uint64_t aggregates = 0;
-  const auto is_open_after = [&](int calls, sender_id sender, call_health result) {
-    for (int i = 0; i < calls; ++i) {
-      b.note_sender(sender, 0);
-      if (b.admit(0)) b.report(0, result, 1, {{++aggregates, 0, 0, sender}});
-    }
+  std::int64_t now_ms = 0;
+  const auto is_open_after = [&](int calls, const principal& who, call_health result, sender_id sender = {}) {
+    for (int i = 0; i < calls; ++i)
+      if (b.admit(now_ms)) b.report(now_ms, result, 0, {{++aggregates, now_ms, 0, circuit_breaker::sender_of(who, sender)}});
     return b.state() == circuit_state::open;
   };
-  SECTION("a customer") {
-    CHECK_FALSE(is_open_after(100, eve, call_health::failure));
-    CHECK(is_open_after(10, kim, call_health::failure));
+  const auto user = [](const char* name) { return principal(principal_kind::user, name); };
+  const principal guest(principal_kind::guest), till(principal_kind::device, "1");
+
+  SECTION("two senders are too few, and all guests are one sender") {
+    CHECK_FALSE(is_open_after(100, till, failure));
+    for (std::uint64_t address = 1; address <= 100; ++address)
+      CHECK_FALSE(is_open_after(1, guest, failure, sender_id::guest(address << 32U, std::to_string(address))));
+    CHECK(is_open_after(1, user("kim"), failure));
   }
-  SECTION("the guests at one address") {
-    for (int key = 0; key < 100; ++key) CHECK_FALSE(is_open_after(1, sender_id::guest(7, std::to_string(key)), call_health::failure));
+  SECTION("half of the senders are not most, and only a sender's last call counts") {
+    for (const auto* const name : {"a", "b", "c"}) CHECK_FALSE(is_open_after(1, user(name), success));
+    for (const auto* const name : {"x", "y", "z"}) CHECK_FALSE(is_open_after(100, user(name), failure));
+    CHECK(is_open_after(1, user("a"), failure));
   }
-  SECTION("a load test without sign-in") {
-    CHECK(is_open_after(10, {}, call_health::failure));
-    CHECK(is_open_after(1, kim, call_health::success));
+  SECTION("a sender is recent for one window") {
+    for (const auto* const name : {"x", "y"}) CHECK_FALSE(is_open_after(10, user(name), failure));
+    now_ms = 1000;
+    CHECK_FALSE(is_open_after(10, user("z"), failure));
+    CHECK(is_open_after(2, {}, failure));
   }
-  SECTION("a staff member") {
-    CHECK(is_open_after(10, till, call_health::failure));
-    CHECK_FALSE(is_open_after(1, kim, call_health::success));
-    CHECK_FALSE(is_open_after(100, till, call_health::failure));
+  SECTION("the same holds for probes") {
+    CHECK(is_open_after(10, {}, failure));
+    now_ms = 500;
+    for (const auto* const name : {"x", "y"}) CHECK_FALSE(is_open_after(100, user(name), failure));
+    const auto result = GENERATE(call_health::success, call_health::failure);
+    is_open_after(3, user("kim"), result);
+    CHECK(b.state() == (result == success ? circuit_state::closed : circuit_state::open));
   }
 }
 
