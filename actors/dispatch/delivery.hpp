@@ -132,6 +132,7 @@ struct delivery {
   trace_context trace;
   crema::principal principal;
   process::sender_id sender;                ///< of a durable message, only if it is a customer who has signed in
+  bool uses_stored_data = false;            ///< in its command, its state or a reply, so no failure counts against `sender`
   std::int64_t deadline_ms = 0;             ///< steady clock; 0: none
   std::int64_t sent_us = 0;                 ///< steady clock
   std::uint64_t depends_on = 0;             ///< the response waits until this record is durable

@@ -141,6 +141,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
   auto d = std::make_shared<delivery>(*this, delivery::message{m.ref, m.is_external_fact, !m.timer_name.empty()});
   copy_message(*d, m);
   if (is_customer(m.principal) && !m.principal.id().empty()) d->sender = process::sender_id::user(m.principal.id());
+  d->uses_stored_data = !m.is_from_request;
   return d;
 }
 
@@ -232,9 +233,12 @@ void message_dispatcher::reply(delivery& d, value answer) {
   if (d.acknowledged) return;
   acknowledge(d);
   const auto& ask = d.as<delivery::ask>();
-  send_reply(
-      ask.reply_to,
-      {.ask = ask.number, .answer = std::move(answer), .depends_on = d.depends_on, .marked = d.marked, .causes = std::move(d.causes)});
+  send_reply(ask.reply_to, {.ask = ask.number,
+                            .answer = std::move(answer),
+                            .depends_on = d.depends_on,
+                            .marked = d.marked,
+                            .causes = std::move(d.causes),
+                            .uses_stored_data = d.uses_stored_data});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {

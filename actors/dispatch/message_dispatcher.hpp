@@ -33,6 +33,7 @@ struct ask_reply {
   std::uint64_t depends_on = 0;                  ///< see delivery::depends_on
   bool marked = false;                           ///< see delivery::marked
   std::vector<storage::record_ref> causes = {};  ///< see delivery::causes
+  bool uses_stored_data = false;                 ///< see delivery::uses_stored_data
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;
 inline void send_reply(const caf::actor& to, ask_reply&& reply) { send_to(to, std::make_shared<ask_reply>(std::move(reply))); }

@@ -146,6 +146,13 @@ void entity::enter(delivery& d) {
   own_span_.span_id = d.span_id;
   began_us_ = d.began_us;
   step_ = {command_name(d.payload), declaration().name, who_.id, d.identity(), d.sender};
+  if (d.uses_stored_data || state_.version > 0) note_stored_data(d);
+}
+
+// From now on, no failure counts against the sender: neither here, nor in the asks and messages that follow.
+void entity::note_stored_data(delivery& d) {
+  d.uses_stored_data = true;
+  step_.sender = {};
 }
 
 // Returns false while an outdated state is being folded again. Each call takes one step of that.

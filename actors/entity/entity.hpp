@@ -129,6 +129,7 @@ class entity : public base_actor {
   void show_progress();
   void begin(delivery_ptr d);
   void enter(delivery& d);
+  void note_stored_data(delivery& d);
   bool load();
   void load_and_decide(delivery_ptr d);
   void stash_delivery(delivery_ptr d);

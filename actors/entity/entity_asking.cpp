@@ -95,6 +95,7 @@ void entity::send_ask(const delivery& d, open_decision& c, addressed_ask&& what,
   a->correlation = d.correlation;
   a->principal = d.principal;
   a->sender = d.sender;
+  a->uses_stored_data = d.uses_stored_data;
   a->locks_lookups = d.locks_lookups;
   a->trace = own_span_;
   a->trace.span_id = new_span_id(random_);
@@ -120,6 +121,7 @@ void entity::on_reply(ask_reply& r) {
   const auto at = std::ranges::find(c.questions, r.ask, &open_decision::question::ask);
   if (at == c.questions.end()) return;
   enter(*c.cause);
+  if (r.uses_stored_data) note_stored_data(*c.cause);
   record_answered(*c.cause, *at, r);
   at->ask = 0;
   c.cause->depends_on = std::max(c.cause->depends_on, r.depends_on);

@@ -112,8 +112,9 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bl
   reference_data::reading references(*shared_.references, lookups, d->locks_lookups);
   const given inputs{shared_.records.now(), {},          who_.id, false, nullptr, so_far ? so_far->replies : std::span<const value>(),
                      &references,           d->principal};
+  if (state_.version > 0) note_stored_data(*d);
   auto decided = run_rule(*d, so_far.get(), inputs);
-  if (references.was_used()) d->has_looked_up = true;
+  if (references.was_used()) d->has_looked_up = d->uses_stored_data = true;
   const auto need = references.needs();
   if (need ? !need->lock_in : references.failure().has_value()) return await_reference_data(d, so_far, references);
 
@@ -127,6 +128,7 @@ entity::progress entity::try_to_decide(delivery_ptr& d, decision_ptr& so_far, bl
   if (is_asked && (!decided || changes_nothing(decided))) {
     if (check.may_run(lock_mode::shared) && check.seen().has_others) check.compare_with_pending_states(read_of(*d, decided, inputs.now));
   } else if (check.may_run(mode_of_step()) && check.seen().has_others) {
+    note_stored_data(*d);
     decide_on_pending_state(*d, decided, check, inputs, references);
   }
   if (!check.may_run()) return must_wait();

@@ -18,12 +18,14 @@ void entity::resume_delayed() {
 bool entity::intercept_by_fault(delivery_ptr& d) {
   const auto hit = shared_.faults.at_handler(declaration().index, who_.id, shared_.time.steady_ms());
   if (!hit) return false;
+  if (state_.version > 0) note_stored_data(*d);  // the state may have been loaded only now
   shared_.spans.mark(hit->kind == fault_kind::crash ? mark_kind::crash : mark_kind::fault, *d, note_of(*hit));
   // Virtual time has no thread to hold and no process to crash, so there these faults are imitated.
   if (is_real_bug(hit->kind) && actor_scheduler::pool_of(home_system()) != nullptr) return misbehave_in_step(*hit, d);
   switch (hit->kind) {
     case fault_kind::throws: {
       const auto error = "the injected fault " + std::to_string(hit->fault) + " threw";
+      process::quarantine::note_exception(step_);
       record_handled(*d, true, error);
       report_failure(std::move(d), error);
       break;

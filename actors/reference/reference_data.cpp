@@ -221,8 +221,14 @@ bool reference_data::reading::locks_all_shards(const context_declaration& contex
   return true;
 }
 
-const reference_snapshot::collection& reference_data::reading::collection_of(const context_declaration& context) {
+// The watchdog does not read the label meanwhile, because each lookup is an engine_call.
+void reference_data::reading::note_use() {
   was_used_ = true;
+  if (process::step::current != nullptr) process::step::current->sender = {};
+}
+
+const reference_snapshot::collection& reference_data::reading::collection_of(const context_declaration& context) {
+  note_use();
   if (!context.is_reference_data)
     throw std::logic_error("a rule looks up the rows of '" + context.name + "'; say so in its declaration: .is_reference_data()");
   const auto& rows = (locks_rows_ && locks_all_shards(context) ? locked_rows(context) : snapshot()).of(context);
@@ -251,14 +257,14 @@ const reference_row* reference_data::reading::row_with_key(const record_type& st
 
 std::string reference_data::reading::random_token() {
   const process::engine_call from_step;
-  was_used_ = true;
+  note_use();
   return all_.settings_.random_token();
 }
 
 // One shard can prove "yes", and needs no lock for that unless aggregates can be archived. Only all shards can prove "no".
 bool reference_data::reading::has_any(const record_type& state) {
   const process::engine_call from_step;
-  was_used_ = true;
+  note_use();
   const auto& context = context_with(all_.system_, state);
   if (context.archived && storage::is_refolding(*all_.own_.read(), context)) failure_ = not_refolded(context);
   const auto& known = results_.of(context.index);

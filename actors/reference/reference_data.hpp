@@ -122,6 +122,7 @@ class reference_data {
     const std::optional<rejection>& failure() const noexcept { return failure_; }
 
    private:
+    void note_use();
     bool locks_all_shards(const context_declaration& context);
     void require_lock(const context_declaration& context, shard_id shard);
     const reference_snapshot& snapshot();

@@ -44,7 +44,7 @@ void fitness_monitor::receive(const std::string& node, std::string_view report) 
   auto received = decode<fitness_report>(report);
   for (auto& c : std::exchange(received.crashes, {})) process::quarantine::add(std::move(c));  // a new leader waits for such reports
   const auto refused = std::exchange(received.refused_senders, {});
-  process::sender_quarantine::of_process().set_terms_of(node, {refused.begin(), refused.end()}, process::sender_quarantine::wall_ms());
+  process::sender_quarantine::of_process().set_terms_of(node, {refused.begin(), refused.end()}, process::sender_quarantine::steady_ms());
   const lock_guard lock(mutex_);
   idle_[node] = {env_->now(), std::exchange(received.idle, {})};
   detector_.receive(node, std::move(received), wall_ms, env_->now());
@@ -85,7 +85,7 @@ instant fitness_monitor::step() {
   auto own = after->reports.at(settings_.node);
   if (now.time_since_epoch() < tells_crashes_for)
     for (auto& c : process::quarantine::recent_crashes()) own.crashes.push_back({std::move(c)});
-  for (const auto& t : process::sender_quarantine::of_process().own_terms(process::sender_quarantine::wall_ms()))
+  for (const auto& t : process::sender_quarantine::of_process().own_terms(process::sender_quarantine::steady_ms()))
     own.refused_senders.push_back({t});
   for (const auto& r : replicas_) {
     const auto term = r.busy_since.load() < now - idle_step_max ? 0 : r.idle_term.load();

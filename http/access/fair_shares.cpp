@@ -22,9 +22,6 @@ std::int64_t ms_to_fade(double factor, double time_constant_ms) {
   return static_cast<std::int64_t>(time_constant_ms * std::log(std::max(factor, 1.0))) + decay_every_ms;
 }
 
-// Guests at one address have separate accounts for their failures.
-client_id failure_account(process::sender_id sender) { return {{client_id::users, sender.bits}}; }
-
 }  // namespace
 
 void fair_shares::account::add(budget b, double amount) noexcept {
@@ -66,7 +63,7 @@ void fair_shares::pass_time(std::int64_t now_ms) {
 // Returns whether the account has nothing left to remember.
 bool fair_shares::decay(account& a, double processor_factor, double minute_factor) {
   std::erase_if(a.children, [&](account* child) REQUIRES(mutex_) { return decay(*child, processor_factor, minute_factor); });
-  for (const auto b : {budget::processor_ms, budget::failures}) a.uses[index_of(b)] *= processor_factor;
+  a.uses[index_of(budget::processor_ms)] *= processor_factor;
   for (const auto b : {budget::writes, budget::audit_lines}) a.uses[index_of(b)] *= minute_factor;
   if (a.on_site_until_ms <= now_ms_) a.on_site_until_ms = 0;
   if (!a.children.empty() || a.on_site_until_ms != 0 || a.waiting != decltype(a.waiting){} || std::ranges::max(a.uses) >= 0.1) return false;
@@ -287,26 +284,6 @@ fair_shares::refusal fair_shares::spend(const client_id& client, budget b, std::
     if (room > 1) refused = ms_to_fade(group->use(b) / (room - 1), minute_ms);
   }
   return refused;
-}
-
-// An outage fails everybody's commands. So the count is capped, and nobody is refused for much longer than a circuit stays open.
-void fair_shares::note_answer(process::sender_id sender, const command_response& answer, std::int64_t now_ms) {
-  const auto is = [&](rejection_kind kind) { return answer.refused && answer.refused->kind == kind; };
-  const bool has_failed = is(rejection_kind::failed) || is(rejection_kind::internal) || is(rejection_kind::timed_out);
-  if (!sender.has_budget() || (answer.refused && !has_failed)) return;
-  const lock_guard lock(mutex_);
-  if (!has_failed && !accounts_.contains(sender.bits)) return;
-  auto& own = account_of(failure_account(sender), now_ms);
-  const auto before = own.use(budget::failures);
-  own.add(budget::failures, std::clamp(before + (has_failed ? 1 : -1), 0.0, 2 * failures_max) - before);
-}
-
-fair_shares::refusal fair_shares::check_failures(process::sender_id sender, std::int64_t now_ms) {
-  const lock_guard lock(mutex_);
-  pass_time(now_ms);
-  const auto* const own = find(failure_account(sender));
-  const auto excess = own != nullptr ? own->use(budget::failures) / failures_max : 0;
-  return excess > 1 ? refusal(ms_to_fade(excess, processor_memory_ms)) : std::nullopt;
 }
 
 void fair_shares::note_staff(const std::optional<client_id>& address, std::int64_t now_ms) {

@@ -5,7 +5,6 @@
 // - Connections and memory are held. The heaviest client loses a connection.
 // - Work waits for a seat. The client that has used the least processor time goes first.
 // - Writes and audit lines have a ceiling. Above it, only a client below its max-min fair share gets one.
-// - Failed commands have a ceiling for each sender.
 #pragma once
 
 #include <array>
@@ -20,7 +19,6 @@
 #include <vector>
 
 #include "core/base/process/mutex.hpp"
-#include "core/ports/command_port.hpp"
 #include "http/message/client_id.hpp"
 
 namespace crema::http {
@@ -40,8 +38,6 @@ class fair_shares {
   static constexpr std::int64_t seat_ms = 50;
   /// Staff count as present for so long after a request.
   static constexpr std::int64_t staff_present_ms = 10'000;
-  /// A sender is refused while its recent failures exceed its successes by more.
-  static constexpr double failures_max = 5;
   /// How often tick() is due while work waits.
   static constexpr std::chrono::milliseconds tick_interval{2};
 
@@ -103,10 +99,6 @@ class fair_shares {
   bool is_heavy(const client_id& client) const;
   /// Counts a write or an audit line, unless it is refused.
   refusal spend(const client_id& client, budget b, std::int64_t now_ms);
-
-  /// Counts the answer to a command against its sender if a rule has failed or timed out, and in its favor if it is a success.
-  void note_answer(process::sender_id sender, const command_response& answer, std::int64_t now_ms);
-  refusal check_failures(process::sender_id sender, std::int64_t now_ms);
 
   /// Staff have sent a request. Many guests may share their address, so that has a larger share for an hour.
   void note_staff(const std::optional<client_id>& address, std::int64_t now_ms);

@@ -142,15 +142,15 @@ void session::post_in_turn(query_pool& pool, std::optional<std::int64_t> wait_ms
 }
 
 bool session::refuses_failing_sender(const command_request& command) {
-  using process::sender_quarantine;
-  const auto term_ms = sender_quarantine::of_process().refusal(command.sender, sender_quarantine::wall_ms());
-  const auto retry_after_ms = std::max(term_ms, payer_.shares->check_failures(command.sender, steady_ms()));
+  auto& senders = process::sender_quarantine::of_process();
+  const auto retry_after_ms = senders.refused_for_ms(command.sender, process::sender_quarantine::steady_ms());
   if (!retry_after_ms) return false;
   const auto address = client_address(request_, engine_->trusted);
   const auto& who = command.principal;
-  engine_->budgets.note(budget::failures, address, steady_ms(), who.id().empty() ? who.text() + " at " + std::string(address) : who.text());
-  const auto* const detail = term_ms ? "A recent request of yours has crashed a rule, or kept it from returning."
-                                     : "Too many of your recent requests have failed.";
+  auto name = who.id().empty() ? who.text() + " at " + std::string(address) : who.text();
+  engine_->budgets.note(budget::failures, address, steady_ms(), name);
+  senders.set_name(command.sender, std::move(name));
+  const auto* const detail = "Recent requests of yours have made a rule fail. Wait as long as Retry-After says.";
   write(render(problem{problem_code::too_many_requests, detail, {}, *retry_after_ms}, request_));
   return true;
 }

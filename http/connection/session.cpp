@@ -487,7 +487,6 @@ void session::ask(ask_plan plan) {
 }
 
 void session::on_answer(const command_response& answer) {
-  if (payer_) payer_.shares->note_answer(plan_->command.sender, answer, steady_ms());
   if (answer.refused && plan_->command.id &&
       at_->facade.queries_wait({collection_ref{false, plan_->command.context}, plan_->command.id})) {  // to say why, its row may be read
     no_deadline();

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -86,6 +87,10 @@ std::string health_status(const site& s, const request& r);
 void publish_conditions(const site& s, timestamp now, std::int64_t ticks_ms);
 /// The same. If this node has a condition, it also asks the others for theirs, since one of them may be its cause.
 void exchange_conditions(const site& s, timestamp now, std::int64_t ticks_ms);
+/// Sends the request, without its body, to all nodes. `own` makes a node's answer, off the I/O threads. `combine` gets the answers by the
+/// names of their nodes.
+action gather_from_nodes(const site& s, const request& r, std::function<nlohmann::json()> own,
+                         std::function<response(const std::map<std::string, nlohmann::json>&, const request&)> combine);
 
 // backlogs.cpp
 /// Adds the parameter's condition to `f`. Returns what is wrong with it, or nothing.
@@ -104,6 +109,10 @@ action resolve_call(const site& s, const call_ptr& c);
 // losses.cpp
 action list_losses(const site& s, const call_ptr& c);
 action settle_losses(const site& s, const call_ptr& c);
+
+// refused_senders.cpp
+action list_refused_senders(const site& s, const call_ptr& c);
+action lift_refusal(const site& s, const call_ptr& c);
 
 // erasures.cpp
 action handle_erasures(const site& s, const call_ptr& c);

@@ -68,22 +68,6 @@ std::vector<condition> read_conditions(const std::map<std::string, json>& report
   return all;
 }
 
-// The documents that the nodes answer to this request, by name. `own` makes this node's, off the I/O threads. `combine` gets them all.
-action gather_from_nodes(const site& s, const request& r, std::function<json()> own,
-                         std::function<response(const std::map<std::string, json>&, const request&)> combine) {
-  if (r.from_node) return json_document({{"node", s.settings.node}, {"report", own()}});
-  const auto start = [&s, asked = node_request{"GET", r.target, {}, {}}, own = std::move(own),
-                      combine = std::move(combine)](const std::function<void(make_response)>& done) {
-    const auto take = [done, combine, here = std::pair(s.settings.node, own())](const std::vector<node_response>& answers) {
-      auto reports = reports_by_node(answers);
-      reports.insert_or_assign(here.first, here.second);
-      done([combine, reports](const request& now) { return combine(reports, now); });
-    };
-    s.facade.others() == nullptr ? take({}) : s.facade.others()->ask_all(asked, take);
-  };
-  return operation_plan{start, true};
-}
-
 // The members that have not answered, each with its microservice.
 std::map<std::string, std::string> silent_nodes(const site& s, const std::map<std::string, json>& reports) {
   std::map<std::string, std::string> silent;
@@ -156,6 +140,21 @@ time_series::shown read_time_series(const json& shown, std::int64_t to_ms) {
 }
 
 }  // namespace
+
+action gather_from_nodes(const site& s, const request& r, std::function<json()> own,
+                         std::function<response(const std::map<std::string, json>&, const request&)> combine) {
+  if (r.from_node) return json_document({{"node", s.settings.node}, {"report", own()}});
+  const auto start = [&s, asked = node_request{is_reading(r.verb) ? "GET" : std::string(name_of(r.verb)), r.target, {}, {}},
+                      own = std::move(own), combine = std::move(combine)](const std::function<void(make_response)>& done) {
+    const auto take = [done, combine, here = std::pair(s.settings.node, own())](const std::vector<node_response>& answers) {
+      auto reports = reports_by_node(answers);
+      reports.insert_or_assign(here.first, here.second);
+      done([combine, reports](const request& now) { return combine(reports, now); });
+    };
+    s.facade.others() == nullptr ? take({}) : s.facade.others()->ask_all(asked, take);
+  };
+  return operation_plan{start, true};
+}
 
 void publish_conditions(const site& s, timestamp now, std::int64_t ticks_ms) { health_of_process(s, now, ticks_ms); }
 

@@ -270,6 +270,8 @@ constexpr std::array all{
     fixed_path{"/actuator/losses", managed_by_leader, read_only, list_losses, "The open items of losses, and their settlements", "losses"},
     fixed_path{"/actuator/losses/resolve", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
     fixed_path{"/actuator/losses/write-off", managed_by_leader, "POST, OPTIONS", settle_losses, {}, {}, {"", "*"}},
+    fixed_path{"/actuator/senders", management, read_only, list_refused_senders, "The senders that are refused for their failures", "refusedSender[]"},
+    fixed_path{"/actuator/senders/{sender}", management, "DELETE, OPTIONS", lift_refusal},
     fixed_path{"/actuator/barrier", management, read_only, handle_barrier},
     fixed_path{"/actuator/groups/{name}", management, "DELETE, OPTIONS", delete_group},
     fixed_path{"/actuator/erasures", management | for_managers, "GET, HEAD, OPTIONS, POST", handle_erasures, {}, {}, {"dryRun", "subjects"}},

@@ -649,6 +649,7 @@ void add_management(json& paths, const server_settings& settings) {
   add("post", node + "/add", "Return a drained node to service", nothing, {404, 409, 415});
   add("post", node + "/lead", "Transfer leadership to a node", nothing, {404, 409, 415});
   add("delete", "/actuator/groups/{name}", "Delete a consumer group that has no members", nothing, {404, 409});
+  add("delete", "/actuator/senders/{sender}", "Lift the refusal of a sender, on all nodes", nothing, {404});
   add("get", "/actuator/barrier", "Wait until all acknowledged changes have had their effects",
       done("All effects are complete.", "barrier"), {400, 409});
   paths["/actuator/barrier"]["parameters"].push_back(
@@ -724,6 +725,7 @@ void add_parameters(json& paths, const system_declaration& system) {
       {"/actuator/contexts/{name}", parameter("path", "name", true, not_empty, "The name of the context.")},
       {"/actuator/cluster/{node}", parameter("path", "node", true, not_empty, "The name of the node.")},
       {"/actuator/groups/{name}", parameter("path", "name", true, not_empty, "The name of the group.")},
+      {"/actuator/senders/{sender}", parameter("path", "sender", true, not_empty, "Its `id` in the list.")},
       {"/actuator/imports/{name}", parameter("path", "name", true, not_empty, "The name of the import.")},
       {"/actuator/faults/{id}", parameter("path", "id", true, positive, "The number shown in the list.")},
       {"/actuator/calls/{call}", parameter("path", "call", true, not_empty, "Its `id` in the list, such as 4711-1.")},

@@ -343,6 +343,9 @@ json operator_schemas() {
   all["condition"] = condition_schema();
   all["conditions"] = object({{"status", one_of({"UP", "DEGRADED"})}, {"conditions", several("condition")}});
   all["status"] = object({{"status", up}});
+  all["refusedSender"] = object({{"id", text}, {"remainingMs", number}},
+                                {{"name", described(text, "Known once a command of the sender has been refused.")},
+                                 {"reason", described(text, "Its last failure. Omitted if the node of that failure does not answer.")}});
   all["info"] = object(
       {{{"name", "version", "system", "timeZoneRules"}, text}, {{"contexts", "unused"}, list_of(text)}, {"collections", map_of(text)}});
   all["permission"] = object({{"role", text}, {"may", list_of(text)}}, {{"own", text}});

@@ -168,6 +168,7 @@ enum difference_flag : std::uint32_t {
   is_sweep = 32768,
   other_principal = 65536,
   is_due_at_instant = 131072,
+  is_from_request = 262144,
 };
 constexpr unsigned conversation_flags =
     other_correlation | is_sampled | other_trace_id | other_span_id | other_trace_state | other_principal;
@@ -265,6 +266,7 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
   if (m.first_history != 0) flags |= has_first_history;
   if (m.call) flags |= has_call;
   if (m.is_external_fact) flags |= is_external_fact;
+  if (m.is_from_request) flags |= is_from_request;
   if (!m.timer_name.empty()) flags |= m.payload ? has_timer_name : has_timer_name | cancels_timer;
   if (m.sweep_cursor) flags |= is_sweep;
   out.varint(flags);
@@ -283,8 +285,9 @@ void put_message(wire::writer& out, const stored_message& m, const bearer& by, c
 }
 
 stored_message read_message(wire::reader& in, const bearer& by, const type_catalog& types) {
-  const auto flags = read_flags(in, conversation_flags | other_subject | is_timer | other_lane_context | has_first_id | has_first_history |
-                                        has_call | is_external_fact | has_timer_name | cancels_timer | is_sweep | is_due_at_instant);
+  const auto flags =
+      read_flags(in, conversation_flags | other_subject | is_timer | other_lane_context | has_first_id | has_first_history | has_call |
+                         is_external_fact | has_timer_name | cancels_timer | is_sweep | is_due_at_instant | is_from_request);
   stored_message m;
   read_differences(in, flags, m, by, types);
   if ((flags & is_timer) != 0) m.due_ms = static_cast<std::int64_t>(in.varint());
@@ -297,6 +300,7 @@ stored_message read_message(wire::reader& in, const bearer& by, const type_catal
   m.causation = in.varint();
   if ((flags & cancels_timer) == 0) m.payload = decode_value(in, types);
   m.is_due_at_instant = (flags & is_due_at_instant) != 0;
+  m.is_from_request = (flags & is_from_request) != 0;
   m.is_external_fact = (flags & is_external_fact) != 0;
   if ((flags & has_call) != 0) m.call = std::make_shared<const stored_call>(read_call(in));
   if ((flags & has_timer_name) != 0) m.timer_name = in.bytes();

@@ -98,6 +98,7 @@ struct stored_message {
   trace_context trace;
   bool is_external_fact = false;    ///< a call's result or a webhook
   bool is_due_at_instant = false;   ///< of a timer: a change of the clock does not move `due_ms`
+  bool is_from_request = false;     ///< made of a customer's request alone, without stored data
   std::int64_t due_ms = 0;          ///< > 0: a timer, not deliverable before this wall-clock time
   message_id first_id;              ///< its earlier id, in the source shard or as a dead letter; else 0
   std::uint64_t first_history = 0;  ///< of a restored or relayed notification: the history to which `first_id` belongs; else 0

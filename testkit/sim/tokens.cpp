@@ -31,7 +31,8 @@ const std::string& token_for(const std::vector<std::string>& roles, const std::v
   auto& token = by_subject[subject];
   if (token.empty()) {
     identity::development_claims claims{roles, owned, 0, year_3000_s};
-    claims.more.emplace_back("sub", subject);
+    // A test may name the subject in its first claim, to have several tokens of one user.
+    if (owned.empty() || owned.front().first != "sub") claims.more.emplace_back("sub", subject);
     token = identity::make_development_token(key_directory(), claims);
   }
   return token;

@@ -4,6 +4,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/error.hpp>
 
+#include "core/base/process/sender_quarantine.hpp"
 #include "http/connection/parser.hpp"
 #include "http/connection/request_telemetry.hpp"
 #include "http/message/forwarded.hpp"
@@ -151,7 +152,10 @@ void transport::execute_action(const exchange_ptr& x, action todo) {
 }
 
 void transport::ask(const exchange_ptr& x, ask_plan plan) {
-  if (const auto retry_after_ms = shares != nullptr ? shares->check_failures(plan.command.sender, time_.steady_ms()) : std::nullopt)
+  using process::sender_quarantine;
+  if (const auto retry_after_ms = refuses_senders
+                                      ? sender_quarantine::of_process().refused_for_ms(plan.command.sender, sender_quarantine::steady_ms())
+                                      : std::nullopt)
     return answer(
         *x,
         [&] {
@@ -162,7 +166,6 @@ void transport::ask(const exchange_ptr& x, ask_plan plan) {
   x->plan.emplace(std::move(plan));
   const auto* at = systems_.find(x->request.target);
   facade_.ask(std::move(command), [this, x, at](const command_response& a) {
-    if (!x->cut && shares != nullptr) shares->note_answer(x->plan->command.sender, a, time_.steady_ms());
     const auto respond = [x, at, a] {
       const auto make = [&] {
         try {

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "actors/execution/clock.hpp"
-#include "http/access/fair_shares.hpp"
 #include "http/handlers/router.hpp"
 
 namespace crema::sim {
@@ -46,8 +45,8 @@ class transport {
   /// Runs what handlers have left for the present time, such as the next round of a barrier.
   void run_due();
 
-  bool confirms_reads = true;           ///< false: for a canary
-  http::fair_shares* shares = nullptr;  ///< set: senders whose commands keep failing are refused
+  bool confirms_reads = true;    ///< false: for a canary
+  bool refuses_senders = false;  ///< by the quarantine of the process, which has the real clock
   /// Runs work that waits for other nodes. It must end before this is destroyed.
   std::function<void(std::function<void()>)> run_blocking = [](const std::function<void()>& work) { work(); };
   /// Breaks all connections.

@@ -180,25 +180,6 @@ TEST_CASE("client addresses: a proxy may add the port, and a log keeps only the 
   CHECK(anonymized(address) == network);
 }
 
-TEST_CASE("budgets: a sender whose commands keep failing is refused until its Retry-After, and nobody else is") {
-  using process::sender_id;
-  const auto eve = sender_id::guest(7, "eve"), neighbor = sender_id::guest(7, "kim"), till = sender_id::staff("till");
-  small_node n;
-  const auto answer = [&](int times, sender_id sender, const std::optional<rejection>& refused) {
-    for (int i = 0; i < times; ++i) n.shares.note_answer(sender, {refused, {}}, n.now_ms);
-    return n.shares.check_failures(sender, n.now_ms);
-  };
-  CHECK_FALSE((answer(100, eve, rejection::conflict("no")) || answer(100, eve, rejection::overloaded("busy"))));
-  CHECK_FALSE(answer(100, till, rejection::failed("a bug")));
-  CHECK_FALSE(answer(5, eve, rejection::failed("a bug")));
-  CHECK(answer(1, eve, rejection::timed_out("a loop")));
-  CHECK_FALSE(answer(1, eve, std::nullopt));
-  const auto retry_after_ms = answer(1000, eve, rejection::internal("a bug")).value();
-  CHECK((retry_after_ms < 8000 && !n.shares.check_failures(neighbor, n.now_ms)));
-  CHECK(n.shares.check_failures(eve, n.now_ms + retry_after_ms - 1100));
-  CHECK_FALSE(n.shares.check_failures(eve, n.now_ms + retry_after_ms));
-}
-
 TEST_CASE("budgets: health shows an exceeded budget for a while") {
   telemetry::metrics metrics;
   budget_report report(metrics);

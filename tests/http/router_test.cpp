@@ -618,7 +618,7 @@ TEST_CASE("router: the OpenAPI document has every path, with the methods that it
     CHECK(paths.contains(path));
   }
   const std::pair<const char*, const char*> filled[] = {
-      {"{id}", "1"}, {"{call}", "7-1"}, {"{name}", "cup"}, {"{node}", "n2"}, {"{slug}", "conflict"}};
+      {"{id}", "1"}, {"{call}", "7-1"}, {"{name}", "cup"}, {"{node}", "n2"}, {"{sender}", "8000000000000001"}, {"{slug}", "conflict"}};
   for (const auto& [path, item] : paths.items()) {
     INFO(path);
     auto target = path;

@@ -1,9 +1,11 @@
 // Honest customers and a manager order beside a customer whose input makes the payment's rule throw, and beside one who floods.
+// A failure counts against its sender only if no stored data can have caused it.
 #include <catch2/catch.hpp>
 #include <map>
 #include <stdexcept>
 
 #include "actors/supervision/services.hpp"
+#include "core/base/process/sender_quarantine.hpp"
 #include "core/declaration/microservices.hpp"
 #include "core/values/nested.hpp"
 #include "testkit/seeds.hpp"
@@ -19,13 +21,18 @@ enum class layout : std::uint8_t { one_node, shards, cluster, microservices };
 constexpr std::int64_t poisonous_amount = 666, patience_ms = 8000;
 constexpr int manager = 0, poisoner = 1, flooder = 2, first_honest = 3, honest_count = 5;
 
+// The context whose rule throws for every command, once it has its partners' replies.
+std::string_view broken_context;
+
 result<outcome> run_buggy_rule(const actors::rule_call& call) {
   bool is_poisonous = false;
   for_each_value(call.command, [&](const field_place& at, const scalar& s) {
     is_poisonous = is_poisonous || (at.field.name == "amt" && s == scalar(poisonous_amount));
   });
   if (is_poisonous && call.context.name == "payment") throw std::runtime_error("a bug");
-  return call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
+  auto decided = call.context.handler_of(call.command.type())->decide(call.state.data(), call.command.data(), call.inputs);
+  if (call.context.name == broken_context && decided && decided->asks.empty()) throw std::runtime_error("another bug");
+  return decided;
 }
 
 // The payments of one shard serve 40 orders a second.
@@ -47,11 +54,26 @@ class shop {
                                        : make_one_node(plan, false, l == layout::shards ? 2 : 1, random_, found_);
     for (int left = 400; site_->works() || !site_->why_not_converged().empty(); pass_ms(50)) REQUIRE(--left > 0);
   }
+  ~shop() {
+    broken_context = {};
+    auto& senders = process::sender_quarantine::of_process();
+    for (const auto& r : senders.refusals(senders.steady_ms())) senders.lift({r.sender}, senders.steady_ms());
+  }
+
+  /// Waits for the response, and for the order's messages. Returns the status.
+  unsigned order(const std::string& customer, const std::string& phone) {
+    auto& door = *site_->facades().front();
+    door.refuses_senders = true;
+    const auto x = door.send(order_of(token_for({"customer"}, {{"sub", customer}, {"phoneNumber", phone}}), phone, 1000, ++orders_));
+    for (auto left_ms = patience_ms; !x->answer; pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
+    pass_ms(200);
+    return x->answer->status;
+  }
 
   /// Returns how often each sender has got each status.
   std::map<int, std::map<unsigned, int>> offer_load(int load_ms) {
     auto& door = *site_->facades().at(random_.below(site_->facades().size()));
-    door.shares = &shares_;
+    door.refuses_senders = true;
     std::vector<std::pair<int, exchange_ptr>> sent;
     for (std::int64_t at_ms = 0; at_ms < load_ms; at_ms += 5) {
       const auto honest = first_honest + static_cast<int>(at_ms / 200 % honest_count);  // each orders once a second
@@ -84,12 +106,16 @@ class shop {
  private:
   static std::string order_of(int sender, std::size_t number) {
     const auto phone = "0101111000" + std::to_string(sender);
+    const auto& token = sender == manager ? staff_token() : token_for({"customer"}, {{"phoneNumber", phone}});
+    return order_of(token, phone, sender == poisoner ? poisonous_amount : 1000, number);
+  }
+  static std::string order_of(const std::string& token, const std::string& phone, std::int64_t amount, std::size_t number) {
     asked a;
     a.number = number;
     a.verb = http::method::post;
     a.path = "/orders";
-    a.body = {{"phoneNumber", phone}, {"productName", "coffee"}, {"qty", 1}, {"amt", sender == poisoner ? poisonous_amount : 1000}};
-    a.token = sender == manager ? staff_token() : token_for({"customer"}, {{"phoneNumber", phone}});
+    a.body = {{"phoneNumber", phone}, {"productName", "coffee"}, {"qty", 1}, {"amt", amount}};
+    a.token = token;
     return a.bytes();
   }
 
@@ -100,7 +126,7 @@ class shop {
   system_declaration system_;
   testing::rng random_;
   violations found_;
-  http::fair_shares shares_{{}, [] {}};
+  std::size_t orders_ = 0;
   std::unique_ptr<site> site_;
 };
 
@@ -116,6 +142,25 @@ TEST_CASE("senders: beside one whose requests throw and one who floods, every ho
   CHECK((statuses[poisoner][429] > 0 && statuses[poisoner][201] == 0));
   CHECK((statuses[flooder][503] > 0 && statuses[flooder][201] > 0));
   CHECK_FALSE(s.has_opened_a_circuit());
+}
+
+// A payment asks the sale of its phone number, which exists from the first order on. The order and the drink depend on that reply.
+TEST_CASE("senders: a failure counts against its sender only if no stored data were used, also after a reply or a message") {
+  const auto l = GENERATE(layout::one_node, layout::microservices);
+  const std::string context = GENERATE("sale", "order", "drink");
+  CAPTURE(l, context);
+  shop s(l, 1);
+  const auto suffix = context + std::to_string(static_cast<int>(l));
+  REQUIRE(s.order("eve", "01022220000") == 201);
+  broken_context = context;
+  const unsigned failed = context == "drink" ? 201 : 500;
+  for (std::size_t i = 0; i <= process::sender_quarantine::exceptions_max; ++i) {
+    CHECK(s.order("kim of " + suffix, "01022220000") == failed);
+    CHECK(s.order("ann of " + suffix, "0103333000" + std::to_string(i)) == failed);
+  }
+  broken_context = {};
+  CHECK(s.order("kim of " + suffix, "01022220000") == 201);
+  CHECK(s.order("ann of " + suffix, "01044440000") == 429);
 }
 
 }  // namespace crema::sim::senders_test

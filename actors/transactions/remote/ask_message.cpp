@@ -86,6 +86,7 @@ std::string encode_ask(const delivery& d, const type_catalog& types) {
   storage::encode_message(m, out, types);
   for (const auto n : {ask.asker_span, ask.origin}) out.fixed64(n);
   out.varint(d.sender.bits);
+  out.byte(d.uses_stored_data);
   out.byte(ask.continues_work);
   out.byte(d.locks_lookups);
   put_age(out, ask.chain->age);
@@ -99,6 +100,7 @@ chain_head decode_ask(std::string_view body, const type_catalog& types, delivery
   auto& ask = into.as<delivery::ask>();
   for (auto* const n : {&ask.asker_span, &ask.origin}) *n = in.fixed64();
   into.sender.bits = in.varint();
+  into.uses_stored_data = in.byte() != 0;
   ask.continues_work = in.byte() != 0;
   into.locks_lookups = in.byte() != 0;
   const auto age = read_age(in);
@@ -127,6 +129,7 @@ std::string encode_reply(const ask_reply& reply, const remote_work& work, const 
   put_reply(out, reply.answer, types);
   put_record_refs(out, reply.causes);
   out.byte(reply.marked);
+  out.byte(reply.uses_stored_data);
   return out.str();
 }
 
@@ -141,6 +144,7 @@ ask_reply decode_reply(std::string_view body, const type_catalog& types, remote_
   ask_reply reply{.answer = read_reply(in, types)};
   read_record_refs(in, reply.causes);
   reply.marked = in.byte() != 0;
+  reply.uses_stored_data = in.byte() != 0;
   return reply;
 }
 

@@ -155,7 +155,8 @@ void step_builder::add_commands(storage::journal_record& r, const policy_declara
     if (number) to.id = *number;
     if (receiver.creates_child(command.type())) to.id = allocate_child(r, receiver, command);
     const auto where = shared_.locations.lane_to(to, shared_.locations.shard_of(to, command, !number));
-    add_message(r, std::move(to), where, std::move(command));
+    add_message(r, std::move(to), where, std::move(command)).is_from_request =
+        label_.sender.has_budget() && r.principal.kind() == principal_kind::user;
   }
 }
 

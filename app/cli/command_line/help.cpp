@@ -74,7 +74,7 @@ std::string heading_of(std::string_view command) {
   const auto is_one_of = [&](std::initializer_list<std::string_view> names) { return std::ranges::count(names, command) > 0; };
   if (is_one_of({"serve", "launch", "config", "cluster", "new", "version"})) return "Setup commands";
   if (is_one_of({"health", "supervisors", "actors", "holds", "schedules", "books", "events", "trace"})) return "Inspection commands";
-  if (is_one_of({"context", "outbox", "calls", "deadletters", "losses"})) return "Repair commands";
+  if (is_one_of({"context", "outbox", "calls", "deadletters", "losses", "senders"})) return "Repair commands";
   if (is_one_of({"import", "export", "verify", "backup", "restore", "recover", "check-upgrade", "forget"})) return "Data commands";
   if (is_one_of({"certs", "token", "key", "audit"})) return "Security commands";
   if (is_one_of({"fault", "drill"})) return "Testing commands";

@@ -1,4 +1,4 @@
-// The commands that get stuck work going again: context, outbox, calls, deadletters and losses.
+// The commands that get stuck work going again: context, outbox, calls, deadletters, losses and senders.
 #include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
@@ -19,7 +19,7 @@ struct call_options {
 };
 
 struct repair_arguments {
-  std::string context, action = "list";
+  std::string context, sender, action = "list";
   backlog_options backlog;
   call_options call;
   settlement_options settlement;
@@ -190,6 +190,24 @@ void add_losses(command_line& line, repair_arguments& args) {
       "  crema losses write-off --all --reason 'Lost with a disk'");
 }
 
+void add_senders(command_line& line, repair_arguments& args) {
+  auto& group = line.add_group("senders", "List the users and guests that are refused for their failures, and lift a refusal");
+  line.add_remote(group, "list", "List the refused senders of all nodes", [&] {
+    return line.node().list("/actuator/senders", "senders", {"id", "name", "remainingMs", "reason"}, "No sender is refused.");
+  });
+  auto& lift = line.add_remote(group, "lift", "Accept the commands of a refused sender again", [&] {
+    const auto& node = line.node();
+    return node.change(node.request("DELETE", "/actuator/senders/" + encoded(args.sender)),
+                       "The refusal of sender " + args.sender + " is lifted.");
+  });
+  lift.add_option("ID", args.sender, "The sender, as the list shows it")->required();
+  group.footer(
+      "A refusal ends by itself, one minute after the sender's last failure.\n"
+      "Examples:\n"
+      "  crema senders list\n"
+      "  crema senders lift d1c0b7a95e000001");
+}
+
 }  // namespace
 
 void add_repair_commands(command_line& line) {
@@ -199,6 +217,7 @@ void add_repair_commands(command_line& line) {
   add_calls(line, args);
   add_dead_letters(line, args);
   add_losses(line, args);
+  add_senders(line, args);
 }
 
 }  // namespace crema::cli

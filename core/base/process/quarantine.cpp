@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <cstring>
 #include <deque>
 #include <fstream>
@@ -46,6 +47,11 @@ std::uint64_t hash_of_bytes(std::string_view bytes) noexcept {
   return hash;
 }
 
+// May be called in a signal handler.
+std::int64_t crash_clock_ms() noexcept {
+  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
+}
+
 // The first object is the program.
 int find_build_id(dl_phdr_info* program, std::size_t, void* found) {
   for (const auto& segment : std::span(program->dlpi_phdr, program->dlpi_phnum)) {
@@ -80,7 +86,7 @@ void quarantine::check(const step_label& label) {
   auto& all = the_quarantine();
   const lock_guard lock(all.mutex);
   if (const auto at = all.reports.find({names_of(label), label.identity}); at != all.reports.end()) throw quarantined(at->second);
-  if (label.sender.has_budget() && sender_quarantine::of_process().bars(label.sender, names_of(label), sender_quarantine::wall_ms()))
+  if (label.sender.has_budget() && sender_quarantine::of_process().bars(label.sender, names_of(label), sender_quarantine::steady_ms()))
     throw quarantined(std::string(label.message) + " of " + std::string(label.context) +
                       " was not run, because it has crashed or not returned for other requests of the same sender.");
 }
@@ -89,13 +95,21 @@ void quarantine::add(entry e) {
   if (e.build != build_id()) return;
   auto& all = the_quarantine();
   const lock_guard lock(all.mutex);
-  if (!all.reports.try_emplace({e.names, e.identity}, std::move(e.report)).second) return;
+  if (!all.reports.try_emplace({e.names, e.identity}, e.report).second) return;
   marks_[e.identity % marks_.size()] = true;
-  sender_quarantine::of_process().add({e.sender, e.names, e.identity, e.at_ms});
+  if (e.age_ms < 0) return;  // the clock was set back, so the crash may be of any age
+  const auto reason = e.report.substr(0, std::min(e.report.find(" Stack trace:"), e.report.find('\n')));
+  sender_quarantine::of_process().add(e.sender, {e.names, e.identity, true}, reason, sender_quarantine::steady_ms() - e.age_ms);
+}
+
+void quarantine::note_exception(const step_label& label) {
+  if (!label.sender.has_budget()) return;
+  sender_quarantine::of_process().add(label.sender, {names_of(label), label.identity, false},
+                                      std::string(label.message) + " of " + std::string(label.context) + " threw an exception.",
+                                      sender_quarantine::steady_ms());
 }
 
 void quarantine::note_return(std::uint64_t names, std::uint64_t identity) {
-  sender_quarantine::of_process().note_return(names, identity);
   auto& all = the_quarantine();
   const lock_guard lock(all.mutex);
   all.returned.emplace_back(names, identity);
@@ -111,11 +125,14 @@ void quarantine::open(const std::filesystem::path& file) {
   std::ifstream in(file);
   for (std::string line; std::getline(in, line);) {
     std::string head;
+    std::int64_t at_ms = 0;
     if (entry e;
-        std::istringstream(line) >> head >> std::hex >> e.build >> e.names >> e.identity >> e.sender.bits >> e.at_ms && head == entry_head)
+        std::istringstream(line) >> head >> std::hex >> e.build >> e.names >> e.identity >> e.sender.bits >> at_ms && head == entry_head) {
+      e.age_ms = crash_clock_ms() - at_ms;
       stored.push_back(std::move(e));
-    else if (!stored.empty() && !line.empty())
+    } else if (!stored.empty() && !line.empty()) {
       stored.back().report.append(stored.back().report.empty() ? "" : "\n").append(line);
+    }
   }
   std::erase_if(stored, [](const entry& e) { return e.build != build_id(); });
   for (const auto& e : stored) add(e);
@@ -139,7 +156,7 @@ int quarantine::begin_entry(const step_label& label) noexcept {
   if (file < 0) return file;
   std::array<char, 96> line{'\n'};  // the previous entry may have been cut off
   auto* end = std::ranges::copy(entry_head, line.data() + 1).out;
-  const auto now_ms = static_cast<std::uint64_t>(sender_quarantine::wall_ms());
+  const auto now_ms = static_cast<std::uint64_t>(crash_clock_ms());
   for (const auto number : {build_id(), names_of(label), label.identity, label.sender.bits, now_ms}) {
     *end++ = ' ';
     end = std::to_chars(end, &line.back(), number, 16).ptr;

@@ -1,7 +1,7 @@
 // The steps that this process must not run again, because they crashed a process or did not return. Thread-safe.
 //
 // A crash is stored in a file, and is passed on to the other nodes. It applies only to the build that crashed, so a corrected program runs
-// the step again. A timeout is kept in memory only. Both also count against the sender (sender_quarantine.hpp).
+// the step again. A timeout is kept in memory only. Both count against the sender, as exceptions do (sender_quarantine.hpp).
 #pragma once
 
 #include <array>
@@ -29,8 +29,8 @@ class quarantine {
     std::uint64_t names = 0;  ///< names_of() the step
     std::uint64_t identity = 0;
     std::string report;
-    sender_id sender = {};  ///< only of a step that has failed on this node, like its time
-    std::int64_t at_ms = 0;
+    sender_id sender = {};  ///< only of a step that has failed on this node, like its age
+    std::int64_t age_ms = 0;
   };
 
   /// False for almost every step, without a lock.
@@ -41,6 +41,8 @@ class quarantine {
   static void check(const step_label& label);
   /// Ignores an entry of another build.
   static void add(entry e);
+  /// Counts against the step's sender. The step itself may run again.
+  static void note_exception(const step_label& label);
   /// A step that had timed out has returned. It is forgotten once `returned_max` others have returned, too.
   static void note_return(std::uint64_t names, std::uint64_t identity);
   static constexpr std::size_t returned_max = 64;

@@ -47,7 +47,11 @@ decltype(auto) run_step(const step_label& label, const Code& code) {
   const step running(label);
   try {
     return code();
-  } catch (const std::exception&) { throw; } catch (...) {
+  } catch (const std::exception&) {
+    quarantine::note_exception(label);
+    throw;
+  } catch (...) {
+    quarantine::note_exception(label);
     throw std::runtime_error("it threw an object that is not a std::exception");
   }
 }

@@ -14,7 +14,8 @@ struct step_label {
   std::uint64_t aggregate = 0;  ///< 0: none
   /// With the two texts, it identifies the input. It must be the same after a restart, and on another node.
   std::uint64_t identity = 0;
-  sender_id sender = {};
+  /// Against whom a failure counts. Cleared once the step uses stored data, because another sender may have stored the cause.
+  mutable sender_id sender = {};
 };
 
 /// Combines the parts of an identity.

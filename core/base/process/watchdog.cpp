@@ -98,7 +98,7 @@ class watch {
     const auto report = step.name() + " did not return within " + std::to_string(settings.step_timeout.count()) +
                         " ms (runtime.stepTimeoutMs). Stack trace:" + step.stack_text();
     const auto names = quarantine::names_of(label);
-    if (has_timed_out) quarantine::add({quarantine::build_id(), names, label.identity, report, label.sender, sender_quarantine::wall_ms()});
+    if (has_timed_out) quarantine::add({quarantine::build_id(), names, label.identity, report, label.sender});
     lost.push_back({std::move(step), e.thread->owner(), e.thread, names, label.identity});
     (*pool)->replace(*e.thread, report);
     has_lost.notify_all();

@@ -108,7 +108,7 @@ TEST_CASE("crash report: the next run refuses the sender, and after a second cra
   const auto eve = sender_id::user("eve");
   const auto brew_for = [](sender_id sender) { run_step({"brew", "drink", 8, 20, sender}, [] {}); };
   report_after([] { std::abort(); }, 21, eve);
-  CHECK(sender_quarantine::of_process().refusal(eve, sender_quarantine::wall_ms()));
+  CHECK(sender_quarantine::of_process().refused_for_ms(eve, sender_quarantine::steady_ms()));
   CHECK_NOTHROW(brew_for(eve));
   report_after([] { std::abort(); }, 22, eve);
   CHECK_THROWS_WITH(brew_for(eve), Contains("the same sender"));
