@@ -22,6 +22,7 @@ struct ask_reply {
   std::uint64_t depends_on = 0;                  ///< see delivery::depends_on
   bool marked = false;                           ///< see delivery::marked
   std::vector<storage::record_ref> causes = {};  ///< see delivery::causes
+  bool uses_stored_data = false;                 ///< see delivery::uses_stored_data
   std::shared_ptr<ask_batch> batch = {};         ///< set: the ask was this batch, and the results are in its entries
 };
 using ask_reply_ptr = std::shared_ptr<ask_reply>;

@@ -149,6 +149,7 @@ delivery_ptr message_dispatcher::delivery_of(const storage::stored_message& m) {
   auto d = std::make_shared<delivery>(*this, delivery::message{m.ref, m.is_external_fact, !m.timer_name.empty()});
   copy_message(*d, m);
   if (is_customer(m.principal) && !m.principal.id().empty()) d->sender = process::sender_id::user(m.principal.id());
+  d->uses_stored_data = !m.is_from_request;
   return d;
 }
 
@@ -240,7 +241,8 @@ void message_dispatcher::reply(delivery& d, value answer) {
   if (d.acknowledged) return;
   acknowledge(d);
   auto& ask = d.as<delivery::ask>();
-  send_reply(ask.reply_to, {ask.number, {}, std::move(answer), d.depends_on, d.marked, std::move(d.causes), std::move(ask.batch)});
+  send_reply(ask.reply_to,
+             {ask.number, {}, std::move(answer), d.depends_on, d.marked, std::move(d.causes), d.uses_stored_data, std::move(ask.batch)});
 }
 
 void message_dispatcher::redeliver(delivery&& d) {

@@ -135,6 +135,7 @@ delivery_ptr entity::make_ask(const delivery& d, const open_decision& c, ask_bat
   a->correlation = d.correlation;
   a->principal = d.principal;
   a->sender = d.sender;
+  a->uses_stored_data = d.uses_stored_data;
   a->locks_lookups = d.locks_lookups;
   a->trace = own_span_;
   a->trace.span_id = what.span_id;
@@ -187,6 +188,7 @@ void entity::on_reply(ask_reply& r) {
 bool entity::take_reply(open_decision::question& q, ask_reply& r, std::int64_t now_us) {
   auto& c = *open_;
   const auto position = static_cast<std::size_t>(&q - c.questions.data());
+  if (r.uses_stored_data) note_stored_data(*c.cause);
   record_answered(*c.cause, q, r, now_us);
   q.ask = 0;
   c.cause->depends_on = std::max(c.cause->depends_on, r.depends_on);

@@ -84,7 +84,7 @@ entity::progress entity::record(const delivery_ptr& d, const chain_ptr& of, outc
 entity::progress entity::reply(delivery& d, value answer) {
   depend_on_own_records(d);
   if (entry_ != nullptr)
-    entry_->reply = {entry_->ask, {}, std::move(answer), d.depends_on, d.marked, std::move(d.causes)};
+    entry_->reply = {entry_->ask, {}, std::move(answer), d.depends_on, d.marked, std::move(d.causes), d.uses_stored_data};
   else
     shared_.dispatcher.reply(d, std::move(answer));
   record_handled(d, false);
