@@ -165,7 +165,7 @@ void evaluate_voters(const cluster_view& v, std::vector<condition>& found) {
       if (report.declaration != 0) nodes.try_emplace(name);  // otherwise it is stopping
   auto placement = v.placement;
   placement.replicas = v.replicas;
-  const auto wanted = placement.among(nodes, v.drained);
+  const auto wanted = placement.among(nodes, v.drained, v.who);
   if (v.who.voters.size() >= wanted.size()) return;
   auto detail = (v.shard ? capitalized(name_of_shard(v)) : "The cluster") + " has " + count_of(v.who.voters.size(), "voter") +
                 " instead of " + std::to_string(wanted.size()) + ".";

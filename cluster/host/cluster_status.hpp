@@ -43,7 +43,7 @@ struct cluster_view {
   std::vector<std::string> placed() const {
     auto wanted = placement;
     wanted.replicas = replicas;
-    return wanted.among(nodes, drained);
+    return wanted.among(nodes, drained, who);
   }
   bool is_voter(const std::string& name) const {
     const auto known = nodes.find(name);

@@ -134,6 +134,7 @@ host_dependencies hosted_shard::host_dependencies_of() {
   h.placement = placement_of(system, parts_.runtime.place, parts_.cluster.replicas, parts_.cluster.spare_microservices);
   // With fewer replicas than nodes, a replica must move before its node goes, which takes a drain.
   h.leaves_on_stop = !system.microservices.empty() && h.remove_after.count() > 0 && parts_.cluster.replicas == 0;
+  if (h.leaves_on_stop) h.placement.permanent = h.join;
   h.microservice = parts_.cluster.microservice;
   h.shard_name = describe_shard(system, parts_.runtime.place);
   h.is_one_of_several = parts_.cluster.shards > 1;

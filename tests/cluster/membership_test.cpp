@@ -75,6 +75,24 @@ TEST_CASE("membership: given a short log, then a learner still votes only once i
   CHECK(votes_with(1));
 }
 
+TEST_CASE("membership: given a microservice with one voter, then a learner gets no vote without a second learner that still runs") {
+  leading_replica leader;
+  const auto row_of = [](replica_id id) { return node_row{id, "", "a"}; };
+  for (const replica_id id : {1U, 2U, 3U}) leader->propose(put_node("n" + std::to_string(id), row_of(id)), [](proposal_result) {});
+  leader->advance();
+  membership m({0, 64, "a"});
+  const auto voters_after = [&](replica_id id, std::uint64_t applied, seconds now) {
+    REQUIRE(m.consider(*leader, {"n" + std::to_string(id), row_of(id), applied}, membership::time(now)));
+    leader->advance();
+    return leader->who().voters.size();
+  };
+  for (const replica_id id : {2U, 3U}) REQUIRE(voters_after(id, 0, seconds(100)) == 1);
+  CHECK(voters_after(2, 1, seconds(100)) == 1);
+  CHECK(voters_after(2, 1, seconds(100)) == 1);
+  CHECK(voters_after(3, 1, seconds(101)) == 1);
+  CHECK(voters_after(2, 1, seconds(101)) == 3);
+}
+
 TEST_CASE("membership: given a node that returns with an empty disk during another change, then its old replica is still removed") {
   leading_replica leader;
   membership m;

@@ -39,10 +39,28 @@ TEST_CASE("placement: a node that is drained has a replica only where the others
 
 TEST_CASE("placement: a microservice's shard is on its own nodes, and the coordination shard on one node of each") {
   const node_rows nodes{{"a1", {1, "", "a"}}, {"a2", {2, "", "a"}}, {"b", {3, "", "b"}}, {"gateway", {4, ""}}};
-  CHECK(replica_placement{1, 3, "a"}.among(nodes, {}) == names{"a2", "a1"});
+  CHECK(replica_placement{1, 2, "a"}.among(nodes, {}) == names{"a2", "a1"});
   CHECK(replica_placement{2, 3, "b"}.among(nodes, {"b"}) == names{"b"});
   CHECK(replica_placement{0, 64, "", true}.among(nodes, {}) == names{"a1", "b", "gateway"});
   CHECK(replica_placement{0, 64, "", true}.among(nodes, {"a1"}) == names{"a2", "b", "gateway"});
+}
+
+TEST_CASE("placement: a microservice has an odd number of replicas, and a single replica stays on the node that is least likely to go") {
+  node_rows nodes{{"added", {2, "added:1", "a"}}, {"first", {1, "first:1", "a"}}};
+  for (shard_id shard = 0; shard < 2; ++shard) {
+    replica_placement p{shard, 64, "a"};
+    CHECK(p.among(nodes, {}, {{1}}) == names{"first"});
+    CHECK(p.among(nodes, {}, {{1, 2}}) == names{"added"});
+    CHECK(p.among(nodes, {"first"}, {{1}}) == names{"added"});
+    p.permanent = {"first:1"};
+    CHECK(p.among(nodes, {}, {{2}}) == names{"first"});
+  }
+  nodes["third"] = {3, "", "a"};
+  CHECK(replica_placement{0, 64, "a"}.among(nodes, {}).size() == 3);
+  nodes["fourth"] = {4, "", "a"};
+  CHECK(replica_placement{0, 64, "a"}.among(nodes, {}) == names{"added", "first", "fourth"});
+  CHECK(replica_placement{3, 64, "a"}.among(nodes, {}) == names{"third", "added", "first"});
+  CHECK(replica_placement{0, 64, "a"}.among(nodes, {"first"}) == names{"added", "fourth", "third"});
 }
 
 TEST_CASE("placement: a spare shard is on one node of each microservice, until an added one claims it") {

@@ -127,8 +127,8 @@ def test_a_reverted_node_of_a_sharded_cluster_is_not_read_and_does_not_write_the
 
 def test_a_reverted_microservice_with_several_replicas_is_not_read(tmp_path):
     """All replicas are reverted, so Raft notices nothing."""
-    with Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 2}).start() as system:
-        nodes = [system.nodes["payment"], system.nodes["payment-2"]]
+    with Microservices(tmp_path / "split", groups=[["order", "sale", "drink", "customercenter"]], scaled={"payment": 3}).start() as system:
+        nodes = [system.nodes[name] for name in ("payment", "payment-2", "payment-3")]
         place_with_key(system.gateway)
         for node in nodes:
             node.kill9()

@@ -45,11 +45,12 @@ std::shared_ptr<const system_declaration> declare(bool has_gifts) {
 
 class shop {
  public:
-  /// `added`: the microservice of the machine that add() starts.
+  /// `added`: the microservice of the machines that add() starts.
   shop(std::uint64_t seed, const std::string& added) : random_(seed), cluster_(plan_of(seed, added), found_) { converge(); }
   ~shop() { CHECK(found_.all() == std::vector<std::string>{}); }
 
   simulated_cluster& cluster() { return cluster_; }
+  shard_id shards() const { return total_shards(*with_gifts_, 2); }
   simulated_cluster::machine& add() {
     auto& m = cluster_.add_machine(name_of_node(cluster_.machines().size()));
     m.clock().advance(std::chrono::milliseconds(cluster_.machines().front().clock().wall().ms - m.clock().wall().ms));
@@ -99,7 +100,7 @@ class shop {
     simulated_cluster::plan p{.system = declare(false), .actors = {}, .seed = seed, .nodes = 3};
     p.actors.partitions = 1;
     p.shards = total_shards(*p.system, 2);
-    p.microservices = {"office", "order", "", added};
+    p.microservices = {"office", "order", "", added, added};
     p.before_start = [this](simulated_cluster::machine&, cluster::node_dependencies& parts) {
       parts.cluster.remove_after = std::chrono::hours(1);
       if (parts.cluster.microservice != "gift") return;
@@ -156,11 +157,40 @@ TEST_CASE("scaling: a node that cluster.join does not list leaves when it stops,
   s.converge();
 }
 
+TEST_CASE("scaling: given a microservice with two nodes, when the added node is killed, then orders go on") {
+  const bool has_had_three = GENERATE(false, true);
+  CAPTURE(has_had_three);
+  shop s(1, "order");
+  s.cluster().calm();
+  s.create(gateway, "orders");
+  s.add();
+  s.converge();
+  if (has_had_three) {
+    auto& third = s.add();
+    s.converge();
+    third.starts_at = simulated_cluster::never;
+    simulated_cluster::stop(third);
+    const auto own = s.cluster().machines()[1].member->facade().system().find_context("order")->microservice.shards(s.shards());
+    s.live_until([&] {
+      for (auto shard = own.first; shard < own.end(); ++shard)
+        if (const auto view = s.cluster().machines()[1].member->host(shard).view();
+            view.who.voters.size() != 1 || !view.is_voter(view.node))
+          return false;
+      return true;
+    });
+  }
+  auto& second = s.cluster().machines()[3];
+  s.cluster().kill(second);
+  second.starts_at = simulated_cluster::never;
+  for (int i = 0; i < 4; ++i) s.create(gateway, "orders");
+}
+
 TEST_CASE("scaling: given a node that stops, when its messages are lost for a moment, then the cluster still forgets it") {
   constexpr std::size_t first = 1;  // node of the microservice
   const auto moments_until_loss = GENERATE(range<std::uint64_t>(1, 25));
   CAPTURE(moments_until_loss);
   shop s(1, "order");
+  s.add();
   auto& added = s.add();
   s.cluster().calm();
   s.converge();

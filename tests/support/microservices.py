@@ -63,7 +63,7 @@ class Microservices(Cluster):
                 return False
             voters = [[m for m in shard["nodes"] if m["role"] in ("leader", "follower")] for shard in status["shards"]]
             return len(voters[0]) == len(status["microservices"]) + 1 and all(
-                len(voters[shard]) == len(m["nodes"]) for m in status["microservices"] for shard in m["shards"])
+                len(voters[shard]) == (len(m["nodes"]) - 1) // 2 * 2 + 1 for m in status["microservices"] for shard in m["shards"])
         wait_until(lambda: all(map(is_whole, self.nodes.values())), "all microservices")
 
     def await_down(self, *names):

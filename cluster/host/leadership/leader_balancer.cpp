@@ -54,7 +54,7 @@ void leader_balancer::rebalance(instant acts_since) {
   if (!shard_.settings.is_one_of_several) return yield_to_placed_node();
   auto next = ranking_.preferred_leader();
   if (next.empty() && shard_.now - acts_since >= stand_in_for) {
-    auto others = shard_.settings.placement.among(view.nodes, view.drained);
+    auto others = shard_.settings.placement.among(view.nodes, view.drained, view.who);
     std::erase_if(others, [this](const std::string& node) { return !ranking_.can_take_over(node); });
     next = shard_.ports.fitness.view()->less_loaded(others);
     if (next.empty() || !shard_.ports.fitness.claim_balancing(shard_.now)) return;
@@ -65,7 +65,7 @@ void leader_balancer::rebalance(instant acts_since) {
 
 // A leader does not remove its own replica, so one that the placement no longer names hands over.
 void leader_balancer::yield_to_placed_node() {
-  const auto placed = shard_.settings.placement.among(shard_.view().nodes, shard_.view().drained);
+  const auto placed = shard_.settings.placement.among(shard_.view().nodes, shard_.view().drained, shard_.view().who);
   if (std::ranges::count(placed, shard_.settings.node) > 0) return;
   for (const auto& node : placed)
     if (const auto id = ranking_.candidate(node); id && ranking_.reaches_as_many(node)) return transfers_.begin({*id});

@@ -80,7 +80,7 @@ bool leader_ranking::can_take_over(const std::string& node) const {
 
 std::string leader_ranking::preferred_leader() const {
   const auto& view = shard_.view();
-  const auto placed = shard_.settings.placement.among(view.nodes, view.drained);
+  const auto placed = shard_.settings.placement.among(view.nodes, view.drained, view.who);
   if (placed.empty()) return {};
   for (const auto& node : {view.chosen_leader, placed.front()})
     if (std::ranges::count(placed, node) > 0 && (node == shard_.settings.node || can_take_over(node))) return node;

@@ -1,6 +1,7 @@
 #include "cluster/host/members/membership.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/process/assertion.hpp"
@@ -18,6 +19,7 @@ constexpr std::string_view node_prefix = "node.", drained_prefix = "drained.", c
 
 constexpr std::chrono::seconds silent_after{5};   // a replica of which nothing was heard may be replaced by another of its node's name
 constexpr std::chrono::seconds pause{2};          // a longer gap between checks means that this node was frozen or cut off
+constexpr std::chrono::seconds pair_within{1};    // a learner announces itself several times in this time
 constexpr std::uint64_t caught_up_within = 1000;  // entries
 
 std::vector<replica_id> without(std::vector<replica_id> some, replica_id id) {
@@ -98,11 +100,11 @@ std::string claimant_among(const node_rows& nodes) {
 
 replica_placement replica_placement::as_claimed(const node_rows& nodes) const {
   auto claimant = is_spare && microservice.empty() ? claimant_among(nodes) : std::string();
-  return claimant.empty() ? *this : replica_placement{shard, replicas, std::move(claimant), false, true};
+  return claimant.empty() ? *this : replica_placement{shard, replicas, std::move(claimant), false, true, permanent};
 }
 
-std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained) const {
-  if (is_spare && microservice.empty() && !claimant_among(nodes).empty()) return as_claimed(nodes).among(nodes, drained);
+std::vector<std::string> replica_placement::among(const node_rows& nodes, const std::set<std::string>& drained, const members& who) const {
+  if (is_spare && microservice.empty() && !claimant_among(nodes).empty()) return as_claimed(nodes).among(nodes, drained, who);
   std::vector<std::string> ring, spare;
   for (const auto& [name, row] : nodes)
     if (admits(row)) (drained.contains(name) ? spare : ring).push_back(name);
@@ -116,6 +118,14 @@ std::vector<std::string> replica_placement::among(const node_rows& nodes, const 
     return first_of_each;
   }
   if (replicas != 0 && ring.size() > replicas) ring.resize(replicas);
+  if (microservice.empty() || ring.empty() || ring.size() % 2 == 1 || ring.size() == replicas) return ring;
+  // An even number of voters tolerates no more failures than one voter fewer, and has one more node that can fail.
+  const auto rank = [&](const std::string& name) {
+    const auto& row = nodes.at(name);
+    return std::tuple(drained.contains(name), std::ranges::count(permanent, row.address) == 0, !has(who.voters, row.replica), name);
+  };
+  if (ring.size() == 2) return {std::ranges::min(ring, {}, rank)};
+  ring.pop_back();
   return ring;
 }
 
@@ -141,7 +151,7 @@ bool membership::consider(replica& leader, const announcement& a, time now) {
       if (name != a.name && row.replica == a.row.replica) changes += erase_node(name);  // its directory was given to this node
     leader.propose(changes, [](proposal_result) {});
   }
-  if (placement_.replicas == 0 || (known != nodes.end() && has(placed(leader), old))) add_or_promote(leader, a, nodes);
+  if (placement_.replicas == 0 || (known != nodes.end() && has(placed(leader), old))) add_or_promote(leader, a, nodes, now);
   if (placement_.replicas != 0 && !is_member(leader.who(), a.row.replica)) hear(a.row.replica, now);  // Raft does not talk to it
   return true;
 }
@@ -150,7 +160,7 @@ std::vector<replica_id> membership::placed(const replica& leader) const {
   const auto state = leader.state().read();
   const auto nodes = read_nodes(*state);
   std::vector<replica_id> ids;
-  for (const auto& name : placement_.among(nodes, read_drained(*state))) ids.push_back(nodes.at(name).replica);
+  for (const auto& name : placement_.among(nodes, read_drained(*state), leader.who())) ids.push_back(nodes.at(name).replica);
   return ids;
 }
 
@@ -181,14 +191,25 @@ void membership::choose_leader(replica& leader, const std::string& name, const a
   leader.propose(put_chosen_leader(name), answered_by(done));
 }
 
-void membership::add_or_promote(replica& leader, const announcement& a, const node_rows& rows) {
+// If a replica only moves, the number of voters is even until the old replica is removed, which needs no further node.
+bool membership::gains_voters_in_pairs(const replica& leader, std::size_t voters) const {
+  return !placement_.microservice.empty() && voters % 2 == 1 && voters + 2 <= placed(leader).size();
+}
+
+void membership::add_or_promote(replica& leader, const announcement& a, const node_rows& rows, time now) {
   const auto& who = leader.who();
   const auto id = a.row.replica;
   if (has(who.voters, id)) return;
   const auto known = rows.find(a.name);
   const auto old = known != rows.end() && known->second.replica != id ? known->second.replica : 0;
   const bool caught_up = has(who.learners, id) && a.applied != 0 && a.applied + caught_up_within >= leader.applied();
-  const auto voters = without(who.voters, old), learners = without(who.learners, old);
+  auto voters = without(who.voters, old), learners = without(who.learners, old);
+  if (caught_up && gains_voters_in_pairs(leader, voters.size())) {
+    const auto [other, announced_at] = std::exchange(unpaired_, {id, now});
+    if (other == id || !has(learners, other) || now - announced_at >= pair_within) return;
+    voters = with(voters, other);
+    learners = without(learners, other);
+  }
   const bool asked = caught_up ? leader.agreement().change_members(with(voters, id), without(learners, id))
                                : !has(who.learners, id) && leader.agreement().change_members(voters, with(learners, id));
   if (asked)

@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <crema/placement.hpp>
@@ -40,20 +41,22 @@ std::string put_first_voters(std::optional<std::uint64_t> count);
 /// The added microservice that has claimed a spare shard; empty: none.
 std::string claimant_among(const node_rows& nodes);
 
-/// Assigns a shard's replicas and leader to nodes. Deterministic: the same nodes always give the same placement.
+/// Assigns a shard's replicas and leader to nodes. Deterministic: the same nodes and voters always give the same placement.
 struct replica_placement {
   shard_id shard = 0;
-  std::uint32_t replicas = 0;         ///< 0: each node has one
-  std::string microservice = {};      ///< set: only nodes that run it have one
-  bool one_per_microservice = false;  ///< so that the loss of any microservice costs one vote. The gateways count as one
-  bool is_spare = false;              ///< from the first start. `microservice` is then the added one, if this node knows of it
+  std::uint32_t replicas = 0;               ///< 0: each node has one
+  std::string microservice = {};            ///< set: only nodes that run it have one
+  bool one_per_microservice = false;        ///< so that the loss of any microservice costs one vote. The gateways count as one
+  bool is_spare = false;                    ///< from the first start. `microservice` is then the added one, if this node knows of it
+  std::vector<std::string> permanent = {};  ///< the addresses of the nodes that stay, if the other nodes leave when they stop
 
   /// The placement once a node of an added microservice has claimed a spare shard. So nodes that were set up before need no restart.
   replica_placement as_claimed(const node_rows& nodes) const;
   bool admits(const node_row& node) const noexcept { return microservice.empty() || node.microservice == microservice; }
   /// Returns the preferred leader first. Nodes form a ring, sorted by name, and each shard starts one node further. A drained node gets a
-  /// replica only if there are too few others.
-  std::vector<std::string> among(const node_rows& nodes, const std::set<std::string>& drained) const;
+  /// replica only if there are too few others. A microservice gets an odd number of replicas, unless `replicas` is what limits their number
+  /// (ADR 175). `who`: the present members, since a single replica stays where it is.
+  std::vector<std::string> among(const node_rows& nodes, const std::set<std::string>& drained, const members& who = {}) const;
 };
 
 /// The leader changes the membership, one step at a time.
@@ -62,7 +65,7 @@ struct replica_placement {
 /// was removed rejoins with a new id, which replaces the old one. The old id never votes again.
 ///
 /// With fewer replicas than nodes, only the nodes in the placement become members. When a replica moves, the new one becomes a voter before
-/// the old one is removed.
+/// the old one is removed. A microservice gains voters in pairs, so that it never depends on a node that was just added.
 class membership {
  public:
   using time = std::chrono::steady_clock::time_point;
@@ -97,11 +100,13 @@ class membership {
  private:
   std::vector<replica_id> placed(const replica& leader) const;
   bool is_running(replica_id id, time now) const;
-  static void add_or_promote(replica& leader, const announcement& a, const node_rows& rows);
+  void add_or_promote(replica& leader, const announcement& a, const node_rows& rows, time now);
+  bool gains_voters_in_pairs(const replica& leader, std::size_t voters) const;
 
   const replica_placement placement_;
   std::map<replica_id, time> heard_;
   std::map<replica_id, time> silent_since_;
+  std::pair<replica_id, time> unpaired_{};  // a learner that waits for a second learner, and when it last said that it has caught up
   time checked_at_{};
 };
 

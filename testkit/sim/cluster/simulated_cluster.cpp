@@ -66,7 +66,7 @@ simulated_cluster::simulated_cluster(plan p, violations& found)
       declaration_(storage::declaration_digest(*plan_.system)),
       found_(found),
       random_(plan_.seed),
-      network_(plan_.nodes + 1, random_) {
+      network_(std::max(plan_.nodes + 1, plan_.microservices.size()), random_) {
   while (sinks_.size() < plan_.shards) sinks_.push_back(std::make_shared<testing::recording_sink>());
   for (std::size_t index = 0; index < plan_.nodes; ++index) add_machine(name_of_node(index));
 }
@@ -307,7 +307,7 @@ std::string simulated_cluster::why_not_converged(shard_id shard) {
   const auto view = leading->member->host(shard).view();
   if (view.nodes.size() != machines_.size()) return "its leader does not know all nodes";
   const auto placed = cluster::placement_of(*plan_.system, {shard, plan_.shards}, plan_.replicas, untaken_microservices(*plan_.system))
-                          .among(view.nodes, view.drained);
+                          .among(view.nodes, view.drained, view.who);
   if (plan_.shards > 1 && plan_.balances_leaders && placed.front() != view.node) return view.node + " leads instead of " + placed.front();
   for (auto& m : machines_) {
     auto& host = m.member->host(shard);
