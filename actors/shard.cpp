@@ -300,6 +300,19 @@ void shard::serve_partners() {
   });
 }
 
+bool shard::end_transactions(bool aborts) {
+  if (!runs() || !shared_->partners) return true;
+  if (has_sent_aborts_) return *has_sent_aborts_;
+  if (aborts) shared_->transactions.repeat_chains_across_shards();
+  const auto waiting = shared_->transactions.wind_down();
+  const auto& network = shared_->partners->network();
+  for (shard_id other = 0; other < settings_.place.shards; ++other)
+    if ((waiting >> other & 1U) != 0 && !network.is_down(other) && !network.is_restarting(other)) return false;
+  has_sent_aborts_ = std::make_shared<std::atomic<bool>>(false);
+  send_to(shared_->directory.ask_client.get(), flush_notices{has_sent_aborts_});
+  return false;
+}
+
 void shard::stop() {
   *alive_ = false;
   if (!started_ || stopped_.exchange(true)) return;

@@ -90,6 +90,9 @@ class shard final : public shard_facade {
   /// Checks the format, recovers, starts the actors. Throws storage::storage_error.
   void start();
   void stop();
+  /// Before a planned stop: no further transaction with its root here reaches another shard. With `aborts`, the open ones are aborted.
+  /// Call it until it returns true: no shard that can be reached then waits for a decision of this shard.
+  bool end_transactions(bool aborts);
   /// Running backups fail promptly and leave no files. Call it before a shutdown waits for requests in flight.
   void cancel_backups() { backups_.cancel(); }
   /// With several shards: no later record gets a lower sequence. That takes a commit only beyond journal_gap::uncommitted_max.
@@ -186,6 +189,7 @@ class shard final : public shard_facade {
   std::atomic<bool> started_{false}, stopped_{false};
   mutable std::atomic<bool> recovered_{false};                                                  // nothing of the last run is half-finished
   const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);  // for subscriptions that outlive it
+  std::shared_ptr<std::atomic<bool>> has_sent_aborts_;                                          // null until the transactions have ended
   storage::store_copier backups_;
   std::unique_ptr<view_copier> copier_;  // set if views are copied
   mutable dead_letter_counts dead_letter_counts_;

@@ -347,7 +347,8 @@ void transaction_manager::abort_locked(chain& c) {
   }
   if (c.must_repeat || c.failure) c.watchers.push_back(c.root_entity);
   release(c, chain::phase::aborted);
-  if (has_root_here(c)) notify(c.shards, {ask_message::kind::abort, c.id});
+  // A partner's partner may be unknown here, and cannot inquire once this shard has stopped.
+  if (has_root_here(c)) notify(is_winding_down_ && c.shards != 0 ? ~std::uint64_t{0} : c.shards, {ask_message::kind::abort, c.id});
   shared_chains_.erase(c.id);
 }
 
@@ -355,10 +356,19 @@ void transaction_manager::abort_locked(chain& c) {
 
 bool transaction_manager::leave_for(const chain_ptr& c, shard_id to) {
   const lock_guard held(mutex_);
-  if (!c->is_open()) return false;
+  if (!c->is_open() || (is_winding_down_ && !shared_chains_.contains(c->id))) return false;
   c->shards |= bit_of(to);
   shared_chains_.try_emplace(c->id, c);
   return true;
+}
+
+std::uint64_t transaction_manager::wind_down() {
+  const lock_guard held(mutex_);
+  is_winding_down_ = true;
+  std::uint64_t shards = 0;
+  for (const auto& [id, c] : shared_chains_)
+    if (has_root_here(*c)) shards |= c->shards;
+  return shards;
 }
 
 void transaction_manager::add_remote_work(chain& c, const remote_work& work) {

@@ -43,6 +43,10 @@ struct chain_notice {
   std::uint64_t shards = 0;
   ask_message::item item;
 };
+/// To the ask client: send all earlier notices now, and then set the flag.
+struct flush_notices {
+  std::shared_ptr<std::atomic<bool>> is_done;
+};
 /// To the ask client: the record of this chain's root is durable.
 struct chain_committed {
   storage::chain_id id;
@@ -139,8 +143,11 @@ class transaction_manager {
 
   // As an asker of other shards
 
-  /// Call it before an ask leaves. Returns false if the chain has ended.
+  /// Call it before an ask leaves. Returns false if the chain has ended, or must stay here because of wind_down().
   bool leave_for(const chain_ptr& c, shard_id to);
+  /// From now on, only the chains that other shards know already may leave. Returns the shards, a bit for each, that may still hold locks
+  /// for a chain with its root here.
+  std::uint64_t wind_down();
   void add_remote_work(chain& c, const remote_work& work);
   /// Those that the root must validate before it concludes.
   std::vector<remote_read> remote_reads_of(const chain& c);
@@ -258,6 +265,7 @@ class transaction_manager {
   alignas(64) mutex mutex_ ACQUIRED_BEFORE(table_mutex_);                    // also guards each chain and aggregate_lock
   std::map<storage::chain_id, chain_ptr> shared_chains_ GUARDED_BY(mutex_);  // those that other shards know
   std::map<std::uint64_t, chain_ptr> verdicts_ GUARDED_BY(mutex_);           // of those, the committed ones, by the sequence of the root
+  bool is_winding_down_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace crema::actors

@@ -105,9 +105,13 @@ void shard_host::end_leaving() {
   if (!is_left_set_.test_and_set()) has_left_.set_value();
 }
 
-void shard_host::stop() {
+void shard_host::await_departure() {
   leave();
   if (is_running_) env_.wait(left_, environment::no_limit);
+}
+
+void shard_host::stop() {
+  await_departure();
   if (parts_.placement.shard == 0) parts_.fitness->stop();
   runner_loop_->stop();
   machine_loop_->stop();

@@ -64,7 +64,9 @@ class shard_host final : public storage::commit_order, public facade_host {
   void start(receivers facade, telemetry::metrics& metrics);
   /// Starts to stop the actors and transfer leadership.
   void leave();
-  /// Calls leave() and waits for it to finish.
+  /// Calls leave() and waits for it to finish. Until stop(), this host still routes the node's requests to its shard.
+  void await_departure();
+  /// Calls await_departure() first.
   void stop();
 
   /// This node's copy of the shard's state.

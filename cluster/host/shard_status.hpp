@@ -14,6 +14,7 @@ struct leadership_state {
   std::string node;              ///< the leader; empty: none is known
   bool is_here = false;          ///< this one leads, and is ready
   bool is_transferring = false;  ///< this one can still commit, so its actors may finish what they have
+  bool is_stopping = false;      ///< it is transferring because this node stops, so there may be no successor
   friend bool operator==(const leadership_state&, const leadership_state&) = default;
 };
 

@@ -115,7 +115,7 @@ running_actors hosted_shard::start_actors(storage::store& on, std::function<void
   const lock_guard lock(leading_mutex_);
   leading_ = started.shard;
   ++leads_begun_;
-  return {std::move(started.shard), std::move(started.stop)};
+  return {started.shard, std::move(started.stop), std::bind_front(&actors::shard::end_transactions, started.shard.get())};
 }
 
 host_dependencies hosted_shard::host_dependencies_of() {

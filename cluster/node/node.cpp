@@ -155,6 +155,8 @@ void node::stop() {
   levelling_.stop();
   intents_.stop();
   for (shard_id shard = 0; shard < shards_.size(); ++shard) host(shard).leave();
+  // A shard that ends its transactions needs the routes to all other shards.
+  for (shard_id shard = 0; shard < shards_.size(); ++shard) host(shard).await_departure();
   for (auto& s : shards_) s.stop();
   joining_->stop();  // it may have waited for a shard
 }

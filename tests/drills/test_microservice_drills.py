@@ -190,6 +190,19 @@ def test_the_loss_of_a_process_with_a_root_holds_its_partners_until_it_is_back(m
     assert door.patch("/foodCatalogs/1", json={"stock": 50}).status_code == 200
 
 
+def test_a_planned_stop_of_a_process_with_a_root_releases_its_partners(make_system):
+    system = make_system(system="breakfast", settings=PATIENT).start()
+    door = system.gateway
+    [shard_of_pay] = next(m["shards"] for m in system.status(door)["microservices"] if m["name"] == "pay")
+    with pending_order(door, shard_of_pay) as order:
+        assert "foodCatalog/1" in [h["aggregate"] for h in holds(door)]
+        system.nodes["order"].stop()
+        assert door.patch("/foodCatalogs/1", json={"stock": 50}).status_code == 200
+        system.nodes["order"].start()
+    assert order.answer.result().status_code == 201
+    assert (total(door, "orders"), stock(door)) == (1, 48)
+
+
 def test_a_microservice_with_replicas_is_restarted_and_no_request_fails(make_system):
     system = make_system(groups=[["order", "payment", "sale"]], scaled={"order": 3}).start()
     for name in ("order", "order-2", "order-3"):

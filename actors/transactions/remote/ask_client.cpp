@@ -48,6 +48,10 @@ class ask_client : public base_actor {
     send_verdicts({});
     return handle([this](outgoing_ask& ask) { receive(std::move(ask)); },
                   [this](const incoming<to_ask_client>& m) { receive(m.from, m.what.content); }, [this](send_items) { flush(); },
+                  [this](const flush_notices& m) {
+                    flush();
+                    *m.is_done = true;
+                  },
                   [this](const chain_committed& m) { send_verdicts(m.id); },
                   [this](const chain_notice& m) { queue_for_each(m.shards, m.item); }, [](const verdict_deadline&) {},
                   [this](const response_to<ask_server_probe>& reply) {
@@ -127,6 +131,8 @@ class ask_client : public base_actor {
       }
       if (const ask_id id{epoch_, ++last_number_}; shared_.transactions.leave_for(at->ask->chain(), to))
         transmit(id, sent_.emplace(id, std::move(*at)).first->second);
+      else if (at->ask->chain()->is_open())
+        refused_for_now_.push_back(std::move(*at));  // this shard stops, so the chain runs again until the next leader takes its request
       at = unsent_.erase(at);
     }
   }

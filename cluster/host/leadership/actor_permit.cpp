@@ -26,7 +26,7 @@ void actor_permit::update(bool is_forming) {
   const auto& last = shard_.status().lead;
   if (last.term == term && last.is_here == is_here && last.is_transferring == is_transferring && (is_here || last.node == node)) return;
   assert_that(!is_here || term == shard_.raft().term, "actors belong to the term in which the local replica leads");
-  shard_.set_leadership({term, node, is_here, is_transferring});
+  shard_.set_leadership({term, node, is_here, is_transferring, is_transferring && transfers_.has_resigned()});
   changed_at_ = shard_.now;
   if (is_here) has_actors_ = true;
 }

@@ -8,7 +8,9 @@ namespace {
 
 constexpr std::chrono::milliseconds poll_every{1};
 constexpr std::chrono::seconds finishing_max{2};  // a command that takes longer has an unknown outcome, unless it has a key
-constexpr std::chrono::seconds starting_max{2};   // after this, actors get requests even if they are not ready
+// Transactions get this long to end by themselves. The rest is aborted, and all of it must fit into the time for which callers wait.
+constexpr std::chrono::milliseconds abort_after{1000}, ending_max{1500};
+constexpr std::chrono::seconds starting_max{2};  // after this, actors get requests even if they are not ready
 
 }  // namespace
 
@@ -24,6 +26,12 @@ instant actor_runner::step(command_forwarder& forwarder, const leadership_state&
     case phase::serving: break;
     case phase::finishing:
       if (lead.is_transferring && failure.empty() && forwarder.has_commands_here() && now - since_ < finishing_max) return now + poll_every;
+      enter(phase::ending_transactions, now);
+      [[fallthrough]];
+    case phase::ending_transactions:  // without a successor, no leader would tell other shards to release their locks
+      if (lead.is_stopping && failure.empty() && actors_.end_transactions && now - since_ < ending_max &&
+          !actors_.end_transactions(now - since_ >= abort_after))
+        return now + poll_every;
       return change(forwarder, lead, now);
     case phase::starting:  // requests wait for a leader, and would be refused by one whose contexts are starting
       if (since_ > now) since_ = now;

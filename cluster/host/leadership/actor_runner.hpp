@@ -19,7 +19,8 @@ namespace crema::cluster {
 /// A shard's actors, while this node leads it.
 struct running_actors {
   std::shared_ptr<shard_facade> facade;
-  std::function<void()> stop;  ///< the facade then rejects requests
+  std::function<void()> stop;                           ///< the facade then rejects requests
+  std::function<bool(bool aborts)> end_transactions{};  ///< as actors::shard::end_transactions(); may be empty
 };
 
 class actor_runner {
@@ -41,7 +42,7 @@ class actor_runner {
   std::uint64_t term() const noexcept { return term_; }
 
  private:
-  enum class phase : std::uint8_t { idle, finishing, starting, serving };
+  enum class phase : std::uint8_t { idle, finishing, ending_transactions, starting, serving };
   void enter(phase next, instant now) {
     phase_ = next;
     since_ = now;
