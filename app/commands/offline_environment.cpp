@@ -1,13 +1,11 @@
 #include "app/commands/offline_environment.hpp"
 
-#include <netdb.h>
 #include <sys/socket.h>
-
-#include <memory>
 
 #include "actors/execution/clock.hpp"
 #include "app/backup/continuous_backup.hpp"
 #include "core/base/process/process.hpp"
+#include "core/base/process/socket_addresses.hpp"
 #include "storage/kv/directory/durable_file.hpp"
 
 namespace crema::commands {
@@ -15,14 +13,8 @@ namespace crema::commands {
 namespace {
 
 bool can_connect_to(const std::string& address) {
-  const auto colon = address.rfind(':');
-  auto host = address.substr(0, colon);
-  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  addrinfo wanted{}, *found = nullptr;
-  wanted.ai_socktype = SOCK_STREAM;
-  if (getaddrinfo(host.c_str(), address.substr(colon + 1).c_str(), &wanted, &found) != 0) return false;
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
-  for (const auto* at = found; at != nullptr; at = at->ai_next) {
+  const auto found = process::resolve(address);
+  for (const auto* at = found.get(); at != nullptr; at = at->ai_next) {
     const storage::file_descriptor link(socket(at->ai_family, at->ai_socktype | SOCK_CLOEXEC, at->ai_protocol));
     const timeval connect_limit{2, 0};
     setsockopt(link.get(), SOL_SOCKET, SO_SNDTIMEO, &connect_limit, sizeof connect_limit);

@@ -19,22 +19,22 @@ namespace {
 constexpr std::size_t line_bytes_max = 64U << 10U;  // a longer line is broken
 constexpr int not_executed = 127;                   // as in a shell
 
-// The launcher has no other thread that could hold a lock at the fork.
-[[noreturn]] void become_child(char* const* argv, int output, pid_t launcher) {
+// No other thread of the launcher changes the environment, so none holds its lock at the fork.
+[[noreturn]] void become_child(const char* executable, char* const* argv, int output, pid_t launcher) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // nobody would be left to kill a process that hangs after SIGTERM
   if (::getppid() != launcher || ::dup2(output, STDOUT_FILENO) < 0 || ::dup2(output, STDERR_FILENO) < 0) ::_exit(not_executed);
   sigset_t none;
   sigemptyset(&none);
   ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
   ::unsetenv("NOTIFY_SOCKET");  // the launcher speaks to the service manager
-  ::execvp(argv[0], argv);
+  ::execvp(executable, argv);
   std::perror(argv[0]);
   ::_exit(not_executed);
 }
 
 }  // namespace
 
-child_process::child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line)
+child_process::child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line, const std::string& executable)
     : on_line_(std::move(on_line)) {
   std::vector<char*> argv;
   argv.reserve(command.size() + 1);
@@ -48,7 +48,7 @@ child_process::child_process(std::vector<std::string> command, std::function<voi
   const auto launcher = ::getpid();
   pid_ = ::fork();
   if (pid_ < 0) throw std::system_error(errno, std::generic_category(), "cannot start " + command.front());
-  if (pid_ == 0) become_child(argv.data(), write_end.get(), launcher);
+  if (pid_ == 0) become_child(executable.empty() ? argv[0] : executable.c_str(), argv.data(), write_end.get(), launcher);
 }
 
 child_process::~child_process() {

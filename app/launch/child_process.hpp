@@ -18,8 +18,9 @@ namespace crema::launch {
 
 class child_process {
  public:
-  /// The program is looked up now, as a shell does it. If that fails, the process says so and exits. Throws std::system_error.
-  child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line);
+  /// The program is looked up now, as a shell does it. If that fails, the process says so and exits. `executable`: a file to run under the
+  /// program's name instead. Throws std::system_error.
+  child_process(std::vector<std::string> command, std::function<void(std::string_view)> on_line, const std::string& executable = {});
   /// Kills it, unless it has ended.
   ~child_process();
   child_process(const child_process&) = delete;

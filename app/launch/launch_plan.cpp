@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <set>
+#include <sstream>
 #include <stdexcept>
+#include <utility>
 
+#include "app/cli/launched_node.hpp"
 #include "core/base/text/text.hpp"
 #include "core/declaration/microservices.hpp"
 
@@ -34,6 +37,7 @@ std::vector<planned_node> microservice_nodes(system_declaration& system, const c
     for (const auto context : group) contexts.append(contexts.empty() ? "" : ",").append(system.contexts[context].name);
     nodes.push_back({.name = node_name_of(name), .directory = name, .settings = {{"cluster.contexts", contexts}}});
   }
+  for (auto& node : nodes) node.microservice = node.name;
   return nodes;
 } catch (const std::invalid_argument& e) { throw config::config_error(std::string("cluster.microservices: ") + e.what()); }
 
@@ -105,6 +109,32 @@ std::string start_command(const cli::launch_options& o) {
   return command + " --only {node}";
 }
 
+// Sets what follows from the node's name, directory and addresses.
+void complete_node(planned_node& node, const launch_plan& plan, const std::string& scheme) {
+  auto& s = node.settings;
+  node.url = scheme + "://" + local_address(s.at("http.listen"));
+  s["data.directory"] = node.directory.string();
+  s["cluster.node"] = node.name;
+  if (plan.certificates.empty()) return;
+  s["cluster.authorityFile"] = (plan.certificates / "authority.pem").string();
+  s["cluster.certificateFile"] = (plan.certificates / (node.name + ".pem")).string();
+  s["cluster.keyFile"] = (plan.certificates / (node.name + "-key.pem")).string();
+}
+
+// Returns false if a port would be too high.
+bool move_ports(planned_node& node, std::size_t offset) {
+  const auto before = std::exchange(node.addresses, {});
+  for (auto& [name, address] : node.settings) {
+    if (!name.ends_with(".listen") || std::ranges::count(before, address) == 0) continue;
+    const auto host = address.substr(0, address.rfind(':') + 1);
+    const auto port = std::stoul(address.substr(host.size())) - node.port_offset + offset;
+    if (port > port_max) return false;
+    node.addresses.push_back(address = host + std::to_string(port));
+  }
+  node.port_offset = offset;
+  return true;
+}
+
 }  // namespace
 
 launch_plan make_plan(system_declaration system, const cli::launch_options& options) {
@@ -113,21 +143,63 @@ launch_plan make_plan(system_declaration system, const cli::launch_options& opti
                    .nodes = options.nodes == 0 ? microservice_nodes(system, v) : cluster_nodes(options.nodes, v)};
   if (v.get_bool("cluster.tls") && v.get_text("cluster.certificateFile").empty()) plan.certificates = plan.directory / "certificates";
   assign_addresses(plan.nodes, v);
-  for (auto& node : plan.nodes) {
+  for (std::size_t offset = 0; auto& node : plan.nodes) {
     auto& s = node.settings;
     node.directory = plan.directory / node.directory;
-    node.url = (v.get_text("http.certificateFile").empty() ? "http://" : "https://") + local_address(s.at("http.listen"));
-    s["data.directory"] = node.directory.string();
-    s["cluster.node"] = node.name;
+    node.port_offset = offset++;
     s["cluster.join"] = peer_addresses(plan.nodes);
     if (v.origin("cluster.startCommand") == "default") s["cluster.startCommand"] = start_command(options);
     if (v.get_text("log.format") == "automatic") s["log.format"] = "text";  // behind a node's name, a line is no JSON anyway
-    if (plan.certificates.empty()) continue;
-    s["cluster.authorityFile"] = (plan.certificates / "authority.pem").string();
-    s["cluster.certificateFile"] = (plan.certificates / (node.name + ".pem")).string();
-    s["cluster.keyFile"] = (plan.certificates / (node.name + "-key.pem")).string();
+    complete_node(node, plan, v.get_text("http.certificateFile").empty() ? "http" : "https");
   }
   return plan;
+}
+
+// It keeps the cluster.join of the first node, so the other nodes need no restart.
+planned_node plan_added_node(const launch_plan& plan, const added_node& added, const std::function<bool(const planned_node&)>& is_free) {
+  const auto first = std::ranges::find(plan.nodes, added.microservice, &planned_node::microservice);
+  if (added.microservice.empty() || first == plan.nodes.end())
+    throw config::config_error("there is no microservice '" + added.microservice + "'");
+  if (added.number < 2 || added.number > cli::launched_node::of_microservice_max)
+    throw config::config_error("a microservice has 1 to " + std::to_string(cli::launched_node::of_microservice_max) + " nodes");
+  if (plan.nodes.size() >= launch_plan::nodes_max)
+    throw config::config_error("a launcher has at most " + std::to_string(launch_plan::nodes_max) +
+                               " nodes; scale another microservice down");
+  auto node = *first;
+  node.number = added.number;
+  node.name += "-" + std::to_string(added.number);
+  node.directory = plan.directory / node.name;
+  if (std::ranges::count(plan.nodes, node.name, &planned_node::name) > 0)
+    throw config::config_error("there is a node '" + node.name + "' already; put that context second in a group");
+  const auto shares_address = [&](const planned_node& other) {
+    return std::ranges::find_first_of(node.addresses, other.addresses) != node.addresses.end();
+  };
+  for (auto offset = added.port_offset; move_ports(node, offset); ++offset) {
+    if (std::ranges::any_of(plan.nodes, shares_address) || !is_free(node)) continue;
+    complete_node(node, plan, first->url.substr(0, first->url.find(':')));
+    return node;
+  }
+  throw config::config_error("no port is left for " + node.name + "; launch with lower ports in --listen and --cluster-listen");
+}
+
+std::string encode_added_nodes(const launch_plan& plan) {
+  std::string text;
+  for (const auto& node : plan.nodes)
+    if (node.number > 1) text += node.microservice + " " + std::to_string(node.number) + " " + std::to_string(node.port_offset) + "\n";
+  return text;
+}
+
+void plan_added_nodes(launch_plan& plan, const std::string& text, const std::filesystem::path& file) {
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) try {
+      added_node added;
+      if (std::istringstream words(line);
+          !(words >> added.microservice >> added.number >> added.port_offset) || added.port_offset > port_max)
+        throw config::config_error("a microservice, a number and a port offset are expected");
+      plan.nodes.push_back(plan_added_node(plan, added, [](const planned_node&) { return true; }));
+    } catch (const config::config_error& e) {
+      throw config::config_error(file.string() + " has the line '" + line + "', but " + e.what() + ". Correct the line, or the settings");
+    }
 }
 
 std::vector<planned_node> select_nodes(const launch_plan& plan, const std::string& only) {

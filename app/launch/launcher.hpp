@@ -1,4 +1,5 @@
-// `crema launch`: starts the nodes of a plan, shows their output, restarts them, and stops them (docs/launcher.md). One thread.
+// `crema launch`: starts the nodes of a plan, shows their output, restarts them, and stops them (docs/launcher.md).
+// One thread decides everything, and waits for no node and no reader. Two further threads write the output and send the probes.
 #pragma once
 
 #include <crema/declaration.hpp>

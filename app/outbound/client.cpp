@@ -1,6 +1,7 @@
 #include "app/outbound/client.hpp"
 
 #include <curl/curl.h>
+#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
@@ -132,6 +133,9 @@ class transfer {
     set_trust();
     curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &transfer::on_tls);
     curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, this);
+    curl_easy_setopt(easy_, CURLOPT_SOCKOPTFUNCTION, &transfer::on_socket);
+    if (!request_.verifies_server)
+      for (const auto check : {CURLOPT_SSL_VERIFYPEER, CURLOPT_SSL_VERIFYHOST}) curl_easy_setopt(easy_, check, 0L);
     request_.mail ? prepare_mail(*request_.mail) : prepare_http();
     set_time_limits();
   }
@@ -353,6 +357,12 @@ class transfer {
   void take_chunk(std::string_view piece) {
     if (on_chunk_) return on_chunk_(status(), piece);
     body_ += piece;
+  }
+
+  // Or a child process would keep the connection open.
+  static int on_socket(void*, curl_socket_t socket, curlsocktype) {
+    ::fcntl(socket, F_SETFD, FD_CLOEXEC);
+    return CURL_SOCKOPT_OK;
   }
 
   static CURLcode on_tls(CURL*, void* ssl_context, void* self) {

@@ -84,7 +84,8 @@ struct request {
   std::optional<bool> is_repeatable{};  ///< whether it may be sent twice; nothing: as its method and headers say
   bool follows_redirects = true;
   std::optional<aws_signing> signing{};
-  bool keeps_headers = false;                                                         ///< in answer::headers
+  bool verifies_server = true;  ///< false only for a probe of a local process, which sends no secret
+  bool keeps_headers = false;   ///< in answer::headers
   std::chrono::steady_clock::time_point began_at = std::chrono::steady_clock::now();  ///< `time_limit` counts from here
 };
 

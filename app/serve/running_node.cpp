@@ -10,6 +10,7 @@
 #include <future>
 #include <nlohmann/json.hpp>
 
+#include "app/launch/recent_failures.hpp"
 #include "app/outbound/client.hpp"
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
@@ -257,6 +258,7 @@ void running_node::make_server() {
   if (!http.sign_in.client_id.empty()) issuer_ = std::make_unique<commands::issuer_connection>(http.tokens.issuer);
   http.add_health = [this, &all](const std::string& prefix, health_report& to) {
     for (const auto& d : duties()) to.add_duty(d, time_.wall());
+    std::ranges::move(launch::recent_failures::of_launcher().conditions(steady_clock::now()), std::back_inserter(to.conditions));
     if (const auto& backup = std::ranges::find(all, prefix, &commands::served_system::prefix)->backup) backup->add_health(to);
   };
   http.take_backup = [&all](const std::string& prefix, const std::string& into, auto done) {

@@ -67,6 +67,8 @@ constexpr auto all = std::to_array<condition_kind>({
      "The log names the aggregate. Check its state, and correct the `overlaps` declaration."},
     {duty_overdue, "DutyOverdue", "duties", critical, system, "The duty '{}' is overdue", "Remove the cause. The duty then catches up by itself."},
     {requests_failing, "RequestsFailing", "requests", critical, system, "Requests fail", "The detail of each error response has the cause."},
+    {crash_loop, "CrashLoop", "cluster", warning, system, "The process of {} fails repeatedly",
+     "The launcher's output and the node's log have the cause. See the restarts: crema ps"},
     {context_restarting, "ContextRestarting", "contexts", warning, system, "{} fails repeatedly", "See which actor fails, and why: crema supervisors"},
     {webhooks_unreadable, "WebhooksUnreadable", "services", warning, system, "Signed webhooks of {} cannot be read",
      "The log has the reason. Check the format that the service sends."},

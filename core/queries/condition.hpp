@@ -53,6 +53,7 @@ enum class condition_type : std::uint8_t {
   overlap_violated,
   duty_overdue,
   requests_failing,
+  crash_loop,
   context_restarting,
   webhooks_unreadable,
   connection_down,

@@ -2,6 +2,7 @@
 
 import contextlib
 import fcntl
+import json
 import os
 import pathlib
 import re
@@ -11,8 +12,9 @@ import subprocess
 import termios
 
 import pytest
+import requests
 
-from crema import BINARY, DEADLINE_S, consecutive_ports, run, wait_until
+from crema import BINARY, DEADLINE_S, consecutive_ports, order_body, run, wait_until
 
 
 def runs(pid):
@@ -48,6 +50,15 @@ class Launch:
 
     def pid(self, node):
         return int(next(self.directory.glob(f"data/*/*/{node}/lock")).read_text())
+
+    def command(self, *words):
+        return run(*words, "--url", f"http://127.0.0.1:{self.port}")
+
+    def ps(self):
+        return {row["node"]: row for row in json.loads(self.command("ps", "--json").stdout)}
+
+    def order(self):
+        return requests.post(f"http://127.0.0.1:{self.port}/orders", json=order_body(), timeout=DEADLINE_S).status_code
 
     def deploy(self, script):
         new = self.directory / "new"
@@ -105,17 +116,92 @@ def test_without_restarts_the_commands_find_another_node_and_all_end_with_the_la
     assert "No crema answers" in run("cluster", "status", "--url", url).stderr
 
 
-def test_a_broken_build_backs_off_and_a_node_that_was_started_by_hand_is_left_alone(launch):
-    launch.start("launch", "--cluster", "1")
-    launch.deploy("printf 'no line end'; exit 7")
-    os.kill(launch.pid("n1"), signal.SIGKILL)
-    launch.says(r"^n1 +\| no line end\nlauncher \| n1 .* has failed with exit code 7\. It restarts in 2 s\.$")
+def test_a_node_that_was_started_by_hand_is_left_alone(launch):
+    launcher = launch.start("launch", "--cluster", "1")
+    launcher.send_signal(signal.SIGSTOP)
+    os.kill(pid := launch.pid("n1"), signal.SIGTERM)
+    wait_until(lambda: not runs(pid), "its end")
     by_hand = launch.spawn([BINARY.resolve(), "launch", "--cluster", "1", "--only", "n1", *launch.options])
     launch.says(r"n1 is ready at")
+    launcher.send_signal(signal.SIGCONT)
     launch.says(r"Another process listens on .* n1 starts here when that has ended")
+    assert launch.ps()["n1"]["status"] == "elsewhere"
+    assert "Another process listens" in launch.command("restart", "n1").stderr
     launch.deploy("echo taken over")
     by_hand.terminate()
     launch.says(r"^n1 +\| taken over$")
+
+
+def test_a_restart_keeps_the_old_process_or_goes_back_if_the_new_one_cannot_start(launch):
+    settings = launch.directory / "settings.json"
+    settings.write_text("{}")
+    launch.start("launch", "--cluster", "1", "--config", settings)
+    first = launch.pid("n1")
+    settings.write_text('{"log": {"levl": "debug"}}')
+    refused = launch.command("restart", "n1")
+    assert refused.returncode == 1 and "n1 keeps its process" in refused.stderr and "log.level" in refused.stderr and runs(first)
+
+    os.kill(first, signal.SIGTERM)  # no check comes first
+    wait_until(lambda: (n1 := launch.ps()["n1"])["status"] == "running" and n1["process"] != first, "the previous settings")
+    assert launch.ps()["n1"]["note"] == "runs the previous program and settings" and launch.order() == 201
+
+    settings.write_text("{}")
+    launch.deploy("[ $1 = config ] && exit; printf 'no line end'; exit 7")
+    failed = launch.command("restart")
+    assert failed.returncode == 1 and re.search(r"exit code 7\. It was not ready, so it goes back.*\nno line end", failed.stderr)
+    assert launch.order() == 201
+
+    launch.deploy(f'exec "{BINARY.resolve()}" "$@"')
+    assert launch.command("restart", "n1").stdout == f"n1 is ready again, as process {launch.pid('n1')}.\n"
+    assert "previous" not in launch.ps()["n1"]["note"]
+    unknown = launch.command("restart", "n2")
+    assert (unknown.returncode, unknown.stderr) == (2, "crema: NAME: there is no node 'n2'; choose from: n1\n")
+    assert "only microservices can be scaled" in launch.command("scale", "n1", "3").stderr
+
+
+def test_a_crash_loop_is_a_condition_at_the_other_nodes_while_nobody_reads_the_output(launch):
+    terminal, side = os.openpty()
+    termios.tcflow(side, termios.TCOOFF)  # as Ctrl-S does
+    launcher = subprocess.Popen(["./program", "launch", "--cluster", "2", *launch.options], cwd=launch.directory, stdout=side, stderr=side, start_new_session=True)
+    launch.processes.append(launcher)
+    wait_until(lambda: launch.command("ps").stdout.count("running") == 2, "the start")
+    for restarts in range(3):
+        os.kill(wait_until(lambda: (n2 := launch.ps()["n2"])["restarts"] == restarts and n2.get("process"), "its restart"), signal.SIGKILL)
+    wait_until(lambda: launch.ps()["n2"]["restarts"] == 3, "the count")
+    health = requests.get(f"http://127.0.0.1:{launch.port}/actuator/health", timeout=DEADLINE_S).text
+    assert "The process of n2 fails repeatedly" in health and "3 restarts in the last five minutes. Its last process was killed by SIGKILL." in health
+    launcher.terminate()
+    assert launcher.wait(DEADLINE_S) == 0
+    os.close(terminal)
+    os.close(side)
+
+
+def test_a_microservice_is_scaled_out_keeps_its_nodes_in_the_next_launch_and_is_scaled_in(launch):
+    arguments = ["launch", "--services", "--set", "cluster.microservices=order+sale+drink+customercenter", "--set", "cluster.shards=2",
+                 "--set", "runtime.requestTimeoutMs=60000", "--set", "runtime.askTimeoutMs=60000", "--set", "payment.bulkhead.callTimeoutMs=60000"]
+    launcher = launch.start(*arguments)
+    assert launch.order() == 201
+    assert "choose from: gateway order payment" in launch.command("scale", "tea", "3").stderr
+    scaled = launch.command("scale", "payment", "3")
+    assert scaled.returncode == 0 and "payment has 3 nodes.\npayment has 2 shards" in scaled.stdout, scaled.stderr
+    launcher.terminate()
+    assert launcher.wait(DEADLINE_S) == 0
+
+    launch.output.write_text("")
+    launch.start(*arguments)
+    assert list(launch.ps()) == ["gateway", "order", "payment", "payment-2", "payment-3"]
+    scaled = launch.command("scale", "payment", "1")
+    assert scaled.stdout == "payment-3 is removed.\npayment-2 is removed.\npayment has 1 node.\n", scaled.stderr
+    assert list(launch.ps()) == ["gateway", "order", "payment"] and not list(launch.directory.glob("data/*/*/payment-?"))
+    assert launch.order() == 201
+    assert requests.get(f"http://127.0.0.1:{launch.port}/payments", timeout=DEADLINE_S).json()["page"]["totalElements"] == 2
+
+
+@pytest.mark.parametrize("requires_certificates", [False, True])
+def test_a_node_with_tls_becomes_ready_although_its_certificate_names_another_host(launch, requires_certificates):
+    assert run("certs", launch.directory, "elsewhere").returncode == 0
+    clients = ["--set", "http.clientAuthorityFile=authority.pem"] if requires_certificates else []
+    launch.start("launch", "--cluster", "1", "--set", "http.certificateFile=elsewhere.pem", "--set", "http.keyFile=elsewhere-key.pem", *clients)
 
 
 def test_a_launch_that_cannot_succeed_ends_with_the_cause(launch):

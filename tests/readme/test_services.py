@@ -10,7 +10,8 @@ import pytest
 import requests
 
 from checkout import Checkout
-from crema import DEADLINE_S, wait_until
+from crema import DEADLINE_S, REPOSITORY, wait_until
+from terminal import typed_in
 
 
 @pytest.fixture
@@ -50,6 +51,17 @@ def test_the_printed_microservices_run_and_the_hint_starts_one_again(checkout, c
     assert shlex.split(re.search(r"was killed by SIGKILL\. Start it with: (.*)", checkout.said())[1]) == shlex.split(hint)
     checkout.serve(hint, "")
     wait_until(lambda: states() == all_up, "the microservice is back")
+
+
+def test_the_self_healing_of_the_originals_prints_what_is_shown(checkout):
+    page = (REPOSITORY / "docs/originals.md").read_text(encoding="utf-8")
+    typed = typed_in(re.search(r"^## Self-healing$.*?(?=^## )", page, re.MULTILINE | re.DOTALL)[0])
+    assert len(typed) > 3
+    for command, shown in typed:
+        checkout.type(command, shown)
+    for sentence in (r"order \(process \d+\) fails its liveness probe, and is stopped", r"sale \(process \d+\) does not answer its liveness probe, and is killed",
+                     "Waiting for order to pass its liveness probe"):
+        assert re.search(sentence, checkout.said())
 
 
 def test_an_unknown_microservice_is_refused(checkout):

@@ -4,7 +4,7 @@
 
 #include "app/cli/command_line/commands.hpp"
 #include "app/cli/command_line/help.hpp"
-#include "app/cli/node_announcer.hpp"
+#include "app/cli/launcher_socket.hpp"
 #include "core/base/text/program_name.hpp"
 
 namespace crema::cli {
@@ -115,14 +115,17 @@ config::sources command_line::sources() const {
 remote command_line::node() const { return {args_.url, args_.token, out_, args_.json}; }
 
 remote command_line::any_node() const {
+  static constexpr std::chrono::seconds limit{2};
   const auto answers = [](const remote& one) {
-    constexpr std::chrono::seconds limit{2};
     try {
       one.send(one.request("GET", "/actuator/health/liveness", {}, limit));
       return true;
     } catch (const unreachable&) { return false; }
   };
-  const auto urls = announced_nodes(args_.url);
+  std::vector<std::string> urls;
+  try {
+    for (const auto& launched : ask_launcher(args_.url, {}, limit).value_or(std::vector<launched_node>())) urls.push_back(launched.url);
+  } catch (const command_failed&) {}  // the launcher may be suspended
   if (urls.empty() || answers(node())) return node();
   for (const auto& url : urls) {
     remote other(url, args_.token, out_, args_.json);

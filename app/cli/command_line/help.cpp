@@ -17,6 +17,7 @@ constexpr auto examples = R"(Examples:
   crema serve                                       {system} on http://127.0.0.1:8080, data in ./data
   crema serve --set log.level=debug
   crema launch --services                           one process for each context, and a gateway
+  crema ps                                          those processes, with their status and restarts
   crema config explain                              every setting: meaning, default, bounds, value, origin
   crema events --follow                             print new events as they are recorded
   crema supervisors                                 the supervision tree, with circuits, slots and restarts
@@ -72,7 +73,7 @@ std::string with_names(std::string text, const example_names& names) {
 // Groups the commands by task in --help. The manuals and the shell's completion find them under headings that end with "commands:".
 std::string heading_of(std::string_view command) {
   const auto is_one_of = [&](std::initializer_list<std::string_view> names) { return std::ranges::count(names, command) > 0; };
-  if (is_one_of({"serve", "launch", "config", "cluster", "new", "version"})) return "Setup commands";
+  if (is_one_of({"serve", "launch", "ps", "restart", "scale", "config", "cluster", "new", "version"})) return "Setup commands";
   if (is_one_of({"health", "supervisors", "actors", "holds", "schedules", "books", "events", "trace"})) return "Inspection commands";
   if (is_one_of({"context", "outbox", "calls", "deadletters", "losses"})) return "Repair commands";
   if (is_one_of({"import", "export", "verify", "backup", "restore", "recover", "check-upgrade", "forget"})) return "Data commands";

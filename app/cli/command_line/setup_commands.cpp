@@ -1,7 +1,8 @@
-// The commands that run and configure nodes: serve, launch, cluster and config.
+// The commands that run and configure nodes: serve, launch, ps, restart, scale, cluster and config.
 #include <nlohmann/json.hpp>
 
 #include "app/cli/command_line/commands.hpp"
+#include "app/cli/launched_system.hpp"
 #include "core/encoding/json.hpp"
 
 namespace crema::cli {
@@ -12,6 +13,8 @@ struct setup_arguments {
   launch_options launch;
   bool as_services = false;
   std::string node_name, timeout = "30m";
+  std::vector<std::string> names;
+  std::uint32_t count = 0;
   bool watch = false;
 };
 
@@ -75,20 +78,50 @@ void add_launch(command_line& line, setup_arguments& args) {
   c.add_option("--cluster", o.nodes, "This many nodes, each with all contexts")->check(CLI::Range(1, 9))->excludes(services);
   c.add_option("--only", o.only, "Start only this node, beside the others")->type_name("NAME");
   c.add_flag_callback(
-      "--no-restart", [&o] { o.restarts = false; }, "Leave a process down when it has ended");
+      "--no-restart", [&o] { o.restarts = false; }, "Replace no process that has ended or hangs");
   c.add_flag("--dry-run", o.dry_run, "Print the name, URL and directory of each node, and start nothing");
   line.take_settings(c);
   c.get_option("--data")->description("The directory that has those of the nodes; default: SYSTEM/LAYOUT in data.directory");
   c.add_option("--listen", line.common().listen, "The first node's HTTP address; the others have the next ports")->type_name("HOST:PORT");
   c.add_option("--cluster-listen", line.common().node_listen, "The same for peer connections")->type_name("HOST:PORT");
   c.footer(
-      "A process that crashes is restarted with a backoff. After SIGTERM, it is restarted at once, from the program's current file.\n"
-      "Ctrl-C, or closing the terminal, stops all. See docs/launcher.md.\n"
+      "A process that crashes, freezes or fails its liveness probe is restarted with a backoff. After SIGTERM, it is restarted at once,\n"
+      "from the program's current file. Ctrl-C, or closing the terminal, stops all. See docs/launcher.md.\n"
       "Examples:\n"
       "  crema launch --services\n"
       "  crema launch --cluster 3 --listen 127.0.0.1:9090 --cluster-listen 127.0.0.1:9100\n"
       "  crema launch --services --no-restart              a process that you kill stays down\n"
       "  crema launch --services --only {other}            start it again");
+}
+
+void add_launcher_commands(command_line& line, setup_arguments& args) {
+  const auto system = [&] { return launched_system(line.common().url, args.timeout, line.out(), line.err()); };
+  auto& ps = line.add_command(line.root(), "ps", "List the processes of a launched system",
+                              [&, system] { return system().list(line.common().json); });
+  ps.add_flag("--json", line.common().json, "Print JSON");
+  ps.footer("Examples:\n  crema ps\n  crema ps --url http://127.0.0.1:9090 --json");
+
+  auto& restart = line.add_command(line.root(), "restart", "Restart launched processes with the current program and settings",
+                                   [&, system] { return system().restart(args.names); });
+  restart.add_option("NAME", args.names, "Microservices or nodes; default: all, one at a time");
+  restart.footer(
+      "A process is kept if the program or the settings fail a check. If its successor ends before it is ready, the node goes back to\n"
+      "the previous program and settings. The exit code is then 1.\n"
+      "Examples:\n  crema restart {other}\n  crema restart");
+
+  auto& scale = line.add_command(line.root(), "scale", "Set the number of nodes of a launched microservice",
+                                 [&, system] { return system().scale(args.node_name, args.count, line.common().token); });
+  scale.add_option("MICROSERVICE", args.node_name, "Its name, or gateway")->required();
+  scale.add_option("COUNT", args.count, "Its nodes")->required()->check(CLI::Range(1U, launched_node::of_microservice_max));
+  scale.add_option("--token", line.common().token, "An operator's token, or the node's http.managementToken")->envname("CREMA_TOKEN");
+  scale.footer(
+      "The number lasts for later launches. A node that is removed is drained first, and its directory is deleted.\n"
+      "Examples:\n  crema scale {other} 3\n  crema scale {other} 1");
+
+  for (auto* const c : {&restart, &scale})
+    c->add_option("--timeout", args.timeout, "How long to wait for each step: 30s, 10m, 2h")->capture_default_str();
+  for (auto* const c : {&ps, &restart, &scale})
+    c->add_option("--url", line.common().url, "URL of the launcher's first node")->envname("CREMA_URL")->capture_default_str();
 }
 
 void add_cluster(command_line& line, setup_arguments& args) {
@@ -135,6 +168,7 @@ void add_setup_commands(command_line& line) {
   auto& args = line.keep<setup_arguments>();
   add_serve(line);
   add_launch(line, args);
+  add_launcher_commands(line, args);
   add_cluster(line, args);
   add_config(line);
 }

@@ -102,7 +102,12 @@ TEST_CASE("cli: a flag overrides its environment variable in every command") {
   std::size_t asking = 0, reading = 0;
   for (auto [words, help] : commands_from()) {
     CAPTURE(words);
-    if (help.find("Env:CREMA_URL") != std::string::npos) {
+    if (help.find("URL of the launcher's first node") != std::string::npos) {
+      if (words.front() == "scale") words.back() = "3";
+      CHECK_THAT(crema(words).err, Contains("No launcher of this user has a node at http://127.0.0.1:1."));
+      words.insert(words.end(), {"--url", "http://127.0.0.1:2"});
+      CHECK_THAT(crema(words).err, Contains("No launcher of this user has a node at http://127.0.0.1:2."));
+    } else if (help.find("Env:CREMA_URL") != std::string::npos) {
       ++asking;
       if (help.find("\n  --unknown") != std::string::npos) words.emplace_back("--unknown");  // calls resolve needs a result
       if (words.front() == "forget") words.emplace_back("--list");

@@ -88,6 +88,47 @@ TEST_CASE("launch plan: the start command repeats the command line, unless that 
   CHECK(command({{"cluster.startCommand", "own {node}"}}, {"x", "launch"}) == "unset");
 }
 
+constexpr auto any_ports = [](const planned_node&) { return true; };
+
+TEST_CASE(
+    "launch plan: an added node is like the first of its microservice, with its own name, data, certificate and the next free ports") {
+  const auto plan = plan_of(services, {{"module.listen", "127.0.0.1:8086"}});
+  const auto node = plan_added_node(plan, {"payment", 2}, [](const planned_node& n) { return n.port_offset != 12; });
+  CHECK(node.url == "http://127.0.0.1:8093");  // up to 8091, the module has the ports
+  auto expected = plan.nodes[2].settings;
+  expected["cluster.node"] = "payment-2";
+  expected["data.directory"] = "data/cafeteria/services/payment-2";
+  expected["cluster.certificateFile"] = "data/cafeteria/services/certificates/payment-2.pem";
+  expected["cluster.keyFile"] = "data/cafeteria/services/certificates/payment-2-key.pem";
+  expected["http.listen"] = "127.0.0.1:8093";
+  expected["cluster.listen"] = "127.0.0.1:7013";
+  expected["module.listen"] = "127.0.0.1:8099";
+  CHECK(node.settings == expected);
+}
+
+TEST_CASE("launch plan: a later launch has the added nodes at the same addresses, and refuses a file that it cannot use") {
+  auto plan = plan_of(services), later = plan;
+  plan.nodes.push_back(plan_added_node(plan, {"payment", 2, 9}, any_ports));
+  plan.nodes.push_back(plan_added_node(plan, {"gateway", 2}, any_ports));
+  CHECK(encode_added_nodes(plan) == "payment 2 9\ngateway 2 6\n");
+  plan_added_nodes(later, encode_added_nodes(plan), "f");
+  CHECK(each(later, "cluster.listen") == each(plan, "cluster.listen"));
+  CHECK_THROWS_WITH(plan_added_nodes(later, "tea 2 7\n", "f"), Contains("f has the line 'tea 2 7', but there is no microservice 'tea'"));
+  CHECK_THROWS_WITH(plan_added_nodes(later, "payment two\n", "f"), Contains("are expected"));
+  CHECK_THROWS_WITH(plan_added_nodes(later, "payment 2 9\n", "f"), Contains("there is a node 'payment-2' already"));
+}
+
+TEST_CASE("launch plan: added nodes have limits") {
+  auto plan = plan_of(services);
+  CHECK(plan_added_node(plan, {"sale", 9}, any_ports).name == "sale-9");
+  CHECK_THROWS_WITH(plan_added_node(plan, {"sale", 10}, any_ports), Contains("1 to 9 nodes"));
+  CHECK_THROWS_WITH(plan_added_node(plan_of(services, {{"http.listen", "127.0.0.1:65530"}}), {"sale", 2}, any_ports),
+                    Contains("no port is left"));
+  plan.nodes.resize(launch_plan::nodes_max - 1);
+  plan.nodes.push_back(plan_added_node(plan, {"sale", 2}, any_ports));
+  CHECK_THROWS_WITH(plan_added_node(plan, {"sale", 3}, any_ports), Contains("at most 64 nodes"));
+}
+
 TEST_CASE("launch plan: --only chooses one node, or lists them") {
   CHECK(select_nodes(plan_of(3), "").size() == 3);
   CHECK(select_nodes(plan_of(3), "n2").at(0).url == "http://127.0.0.1:8081");

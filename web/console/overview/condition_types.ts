@@ -40,6 +40,7 @@ const types: Readonly<Record<Condition["type"], readonly [About, korean: string]
   OverlapViolated: ["node", "{} 노드가 겹치는 단계의 커밋을 거부했습니다"],
   DutyOverdue: ["other", "'{}' 작업이 기한을 넘겼습니다"],
   RequestsFailing: ["other", "요청이 실패하고 있습니다"],
+  CrashLoop: ["node", "{} 노드의 프로세스가 반복해서 실패합니다"],
   ContextRestarting: ["context", "{} 컨텍스트가 반복해서 실패합니다"],
   WebhooksUnreadable: ["context", "{}의 서명된 웹훅을 읽을 수 없습니다"],
   ConnectionDown: ["system", "실행 중인 노드가 서로 연결되지 않습니다"],

@@ -1,0 +1,48 @@
+// The recent failures of a launcher's processes, from which crash loops follow. Pure, except for of_launcher().
+//
+// The launcher keeps them in a file, and every node reports them. A report of the failing node alone would end with each of its processes,
+// and so never last long enough for an alert.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/queries/condition.hpp"
+
+namespace crema::launch {
+
+class recent_failures {
+ public:
+  using time = std::chrono::steady_clock::time_point;  ///< the same clock in all processes of a machine
+
+  /// This many failures of a node within the window are a crash loop.
+  static constexpr std::size_t loop_min = 3;
+  static constexpr std::chrono::minutes window{5};
+  /// The environment variable with the path of the file.
+  static constexpr const char* variable = "LAUNCHER_FAILURES";
+
+  /// `how`: "was killed by SIGSEGV"
+  void add(const std::string& node, const std::string& how, time now);
+  void forget(const std::string& node);
+
+  bool is_looping(const std::string& node, time now) const { return count(node, now) >= loop_min; }
+  std::vector<condition> conditions(time now) const;
+
+  std::string encode() const;
+  static recent_failures decode(const std::string& text);
+  /// Those of the launcher that has started this process; none without a launcher. Does not block.
+  static recent_failures of_launcher();
+
+ private:
+  struct failure {
+    time at;
+    std::string node, how;
+  };
+  std::size_t count(const std::string& node, time now) const;
+
+  std::vector<failure> all_;  // the newest last
+};
+
+}  // namespace crema::launch

@@ -1,0 +1,120 @@
+// One node of the launcher: it starts the node's process, probes it, and replaces it (docs/launcher.md#supervision). No function waits for
+// the process.
+//
+//   due ──▶ starting ──▶ running ──▶ stopping ──▶ due
+//               │           └─ a requested restart first checks the program and the settings, beside the running process
+//               └─ a new release that fails here is followed at once by the last release that was ready
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "app/cli/launched_node.hpp"
+#include "app/launch/child_process.hpp"
+#include "app/launch/launch_plan.hpp"
+#include "app/launch/liveness_policy.hpp"
+#include "app/launch/release.hpp"
+#include "app/launch/restart_policy.hpp"
+#include "app/outbound/client.hpp"
+
+namespace crema::launch {
+
+class supervised_node {
+ public:
+  using time = std::chrono::steady_clock::time_point;
+
+  /// Its references outlive the node.
+  struct ports {
+    const cli::launch_options& options;
+    outbound::client& probes;
+    std::function<void(const std::string&)> say;             ///< a sentence of the launcher
+    std::function<void(std::string_view)> show;              ///< a line of the process
+    std::function<void(const std::string& how)> on_failure;  ///< of a process that is restarted
+  };
+  struct ended_process {
+    process_end end;
+    std::string sentence;  ///< "drink (process 7) has stopped."
+    bool was_killed_for_delay = false;
+  };
+
+  /// The first update() starts the process.
+  supervised_node(planned_node plan, ports p);
+
+  const planned_node& plan() const noexcept { return plan_; }
+  const std::optional<child_process>& process() const noexcept { return process_; }
+  /// The present process has been ready.
+  bool is_ready() const noexcept { return process_ && is_ready_; }
+  /// No process runs, and none is due.
+  bool is_down() const noexcept { return !process_ && !due_at_ && !check_; }
+  /// For poll(). Negative for a process that is ending.
+  std::vector<int> outputs() const;
+  cli::launched_node describe(time now, bool is_looping) const;
+
+  /// Takes the steps that are due. If the process has ended, it returns that, and the node stays down until follow_up() is called.
+  std::optional<ended_process> update(time now);
+  /// Decides whether and when the next process starts, and says so.
+  void follow_up(const ended_process& ended, time now);
+
+  // A change that a command has requested. describe() tells when it has ended.
+  void restart(time now);
+  /// Starts a process now, unless one runs.
+  void start(time now);
+  /// The node then stays down.
+  void stop(time now);
+
+ private:
+  enum class stop_reason : std::uint8_t { none, restart, not_live, for_good };
+
+  std::vector<std::string> with_own_settings(std::vector<std::string> command) const;
+  std::string start_command() const;
+  std::string awaited() const;
+  void begin_change();
+  void fail_change(const std::string& why);
+  void start_process(time now);
+  void end_process(stop_reason why, time now);
+  void update_check(time now);
+  void probe_readiness(time now);
+  void probe_liveness(time now);
+  std::future<outbound::answer> send_probe(const std::string& name) const;
+  void report_wait(time now);
+
+  const planned_node plan_;
+  const ports ports_;
+  const std::chrono::milliseconds stop_time_max_;
+
+  std::optional<child_process> process_;
+  std::shared_ptr<const release> release_, last_ready_release_;
+  time started_at_;
+  std::optional<time> due_at_ = time();  // of the next start
+  std::optional<time> kill_at_;
+  stop_reason stop_reason_ = stop_reason::none;
+  restart_policy restart_policy_;
+  bool is_ready_ = false, has_run_ = false, runs_elsewhere_ = false;
+  bool goes_back_ = false;  // the present or the due process is of last_ready_release_
+  std::uint64_t restarts_ = 0;
+  std::string last_line_, last_failure_;
+
+  liveness_policy liveness_;
+  std::future<outbound::answer> readiness_probe_, liveness_probe_;
+  time readiness_due_at_, liveness_due_at_;
+
+  std::optional<child_process> check_;
+  time check_ends_at_;
+  std::string check_output_;
+  bool is_changing_ = false;
+  std::string change_failure_;
+
+  std::string awaited_;
+  time awaited_since_, wait_report_due_at_;
+};
+
+/// An address of the node on which another process listens.
+std::optional<std::string> address_in_use(const planned_node& node);
+
+}  // namespace crema::launch
