@@ -7,6 +7,7 @@
 #include "actors/reports/backlog_scan.hpp"
 #include "actors/reports/reports.hpp"
 #include "core/base/text/program_name.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/messages/completion.hpp"
 
 namespace crema::actors {
@@ -53,7 +54,8 @@ std::optional<rejection> backlog_operation::obstacle_of(const storage::stored_me
   }
   if (m.sweep_cursor) return rejection::conflict("It is a sweep. Only the commands that it sends can be dropped.");
   if (const auto shard = storage::destination_shard(m.ref.where))
-    return rejection::conflict("It is on its way to shard " + std::to_string(*shard) + ", which may already have it.");
+    return rejection::conflict("It is on its way to " + describe_shard(shared_.system, {*shard, shared_.settings.place.shards}) +
+                               ", which may already have it.");
   return std::nullopt;
 }
 

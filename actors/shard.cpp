@@ -609,9 +609,7 @@ json shard::outbox(const backlog_filter& filter) const {
 }
 
 json shard::calls(const backlog_filter& filter) const {
-  auto report = queries_.query([&](const auto& now) { return calls_report(*shared_, now, filter); });
-  report["services"] = services_report(*shared_, filter.context);
-  return report;
+  return queries_.query([&](const auto& now) { return calls_report(*shared_, now, filter); });
 }
 
 json shard::dead_letters(const backlog_filter& filter) const {
@@ -856,6 +854,7 @@ result<json> shard::add_fault(const json& fields) {
   if (!f) return f.why();
   if (f->target.is == fault_target::target_kind::journal && !given_.install_commit_hook)
     return rejection::invalid("target", "Field 'target' names the journal, but this node's store does not support fault injection.");
+  if (f->id != 0 && f->asked.count > 0 && given_.node_fault_counts) f->fired_on_node = given_.node_fault_counts->of(f->id);
   f->id = faults_.add(*f, given_.time->steady_ms());
   send_to(*root_, faults_changed{});
   return to_json(*f);

@@ -12,6 +12,7 @@
 
 #include "actors/execution/clock.hpp"
 #include "actors/execution/guarded_clock.hpp"
+#include "actors/faults/fault_counts.hpp"
 #include "actors/faults/faults.hpp"
 #include "actors/journal/journal_gap.hpp"
 #include "actors/reports/dead_letter_counts.hpp"
@@ -66,9 +67,10 @@ struct shard_environment {
   /// In a cluster: a node whose replica is not known to have completed this purge; empty if there is none.
   std::function<std::string(std::uint64_t number)> unpurged_node{};
   // Only with several shards
-  std::string name{};                        ///< of this node, for traces
-  request_layer* requests = nullptr;         ///< of this node
-  std::shared_ptr<node_slots> busy_slots{};  ///< set: the shards of this node share the slots of each bulkhead
+  std::string name{};                                 ///< of this node, for traces
+  request_layer* requests = nullptr;                  ///< of this node
+  std::shared_ptr<node_slots> busy_slots{};           ///< set: the shards of this node share the slots of each bulkhead
+  std::shared_ptr<fault_counts> node_fault_counts{};  ///< set: they share the count of each fault that is for several of them
   const storage::shard_map* shard_map = nullptr;
   /// Set: this node does not know yet that the shard is current. It is not ready before its partners have answered; then this is called.
   std::function<void()> on_confirmed{};

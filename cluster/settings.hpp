@@ -43,9 +43,6 @@ struct fitness_limits {
   std::chrono::milliseconds clock_offset_max{2000};
 };
 
-/// The default for each microservice, so that it can grow to three nodes.
-inline constexpr std::uint32_t microservice_shards = 3;
-
 struct node_settings {
   std::string node;                                  ///< its name; empty: standalone
   std::string name = "crema";                        ///< of the cluster

@@ -236,8 +236,8 @@ void bind_cluster(const binder& bind, cluster::node_settings& s) {
        with_program_name(
            "Number of shards. Each has its own journal and leader, so more cores and nodes can process writes. Use 24 in a "
            "cluster, the same on all nodes. A standalone node needs one for every four cores. Only 'crema restore --shards' can "
-           "change it. With cluster.contexts, it counts the shards of each microservice, and the default is 3, or less with over 8 of "
-           "them."));
+           "change it. With cluster.contexts, it counts the shards of each microservice, which can spread its writes over that many "
+           "nodes."));
   bind(s.replicas, "cluster.replicas", integer(0, 64),
        "Number of replicas per shard: 3 tolerate the loss of one node, 5 the loss of two. Additional nodes add capacity. 0 puts every "
        "shard on every node. It must be the same on all nodes.");
@@ -495,9 +495,7 @@ void check_services(const system_declaration& system, const system_settings& set
 
 shard_id shards_of_microservice(const values& v, shard_id microservices) {
   const auto most = static_cast<shard_id>(shard_mask().size() - 1) / microservices;
-  constexpr shard_id default_total_max = 24;  // each node tracks each shard, and many microservices have many of both
-  const auto by_default = std::clamp<shard_id>(default_total_max / microservices, 1, cluster::microservice_shards);
-  const auto wanted = v.origin("cluster.shards") == "default" ? by_default : static_cast<shard_id>(v.get_int("cluster.shards"));
+  const auto wanted = static_cast<shard_id>(v.get_int("cluster.shards"));
   if (wanted <= most) return wanted;
   throw config_error("cluster.shards is " + std::to_string(wanted) + ", but each of " + std::to_string(microservices) +
                      " microservices, including the spare ones, can have " + std::to_string(most) + " at most");

@@ -333,6 +333,7 @@ std::optional<fired_fault> fault_registry::ask(std::int64_t now_ms, Match fires_
   }
   if (chosen == nullptr) return std::nullopt;
   const auto& f = chosen->of;
+  if (f.fired_on_node && f.fired_on_node->fetch_add(1) >= f.asked.count) return std::nullopt;  // another shard was faster
   const fired_fault s{f.id, f.asked.kind, chosen->rng.between(f.asked.delay_min_ms, f.asked.delay_max_ms), f.ends_ms(), chosen};
   fire(*chosen, now_ms, lock);
   return s;

@@ -81,10 +81,14 @@ struct fault {
   std::int64_t added_ms = 0;
   std::uint64_t fired = 0;
   bool over = false;  ///< its count is used up or its time has passed
+  /// Set if the shards of this node share its count; see fault_counts.
+  std::shared_ptr<std::atomic<std::int64_t>> fired_on_node{};
 
   /// 0: it lasts until it is removed.
   std::int64_t ends_ms() const noexcept { return asked.duration_ms == 0 ? 0 : added_ms + asked.duration_ms; }
-  bool lives(std::int64_t now_ms) const noexcept { return !over && (ends_ms() == 0 || now_ms < ends_ms()); }
+  bool lives(std::int64_t now_ms) const noexcept {
+    return !over && (ends_ms() == 0 || now_ms < ends_ms()) && (!fired_on_node || *fired_on_node < asked.count);
+  }
 };
 
 /// Also checks that the target and the other fields suit the kind. `random` is the default seed.

@@ -6,6 +6,8 @@
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/base/process/watchdog.hpp"
+#include "core/declaration/microservices.hpp"
+#include "core/reports/lists.hpp"
 
 namespace crema::actors {
 
@@ -27,7 +29,7 @@ json json_of(const services& shared, const actor_survey::actor& a, const std::ve
          {"mailbox", a.unfinished},
          {"oldestAgeMs", a.messages.empty() ? 0 : age_ms(shared, a.messages.front().sent_us)},
          {"restarts", a.restarts}};
-  if (shared.settings.place.shards > 1) j["shard"] = shared.settings.place.shard;
+  if (has_several_shards(shared.system, shared.settings.place.shards)) j["shard"] = shared.settings.place.shard;
   if (a.state == "running") j["step"] = {{"message", a.messages.front().message}, {"ageMs", age_ms(shared, a.step_began_us)}};
   if (!lists_messages) return j;
   j["messages"] = json::array();
@@ -38,7 +40,8 @@ json json_of(const services& shared, const actor_survey::actor& a, const std::ve
 
 json report_of(services& shared, const actor_filter& filter, std::vector<actor_survey::part> parts,
                const std::vector<process::stuck_step>& stuck) {
-  json report{{"actors", json::array()}, {"contexts", json::array()}, {"stuck", stuck}};
+  reports::active_actors report;
+  for (const auto& step : stuck) report.stuck.emplace_back(step);
   std::vector<actor_survey::actor> worst;
   std::vector<std::int64_t> oldest_ms(shared.contexts.size());
   std::size_t active = 0;
@@ -50,19 +53,18 @@ json report_of(services& shared, const actor_filter& filter, std::vector<actor_s
   actor_survey::keep_worst(worst);
   const auto holds = shared.transactions.holds();
   for (const auto& a : worst) {
-    auto& j = report["actors"].emplace_back(json_of(shared, a, stuck, filter.id != 0));
+    auto& j = report.actors.emplace_back(json_of(shared, a, stuck, filter.id != 0));
     const auto is_its = [&](const auto& h) { return h.subject.context == a.where.context && h.subject.id == a.id; };
     const auto hold = std::ranges::find_if(holds, is_its);
     if (hold == holds.end()) continue;
     if (j["state"] == "queued") j["state"] = "waiting";
     j["heldBy"] = aggregate_name(shared.system.contexts[hold->by->root.context].name, hold->by->root.id);
   }
-  report["more"] = active - worst.size();
+  report.more = active - worst.size();
   for (const auto& c : shared.system.contexts)
     if (c.resource && filter.context.value_or(c.index) == c.index && is_shown(shared, c))
-      report["contexts"].push_back(
-          {{"name", c.name}, {"waiting", shared.contexts[c.index].mailbox.load()}, {"oldestAgeMs", oldest_ms[c.index]}});
-  return report;
+      report.contexts.push_back({c.name, shared.contexts[c.index].mailbox.load(), oldest_ms[c.index]});
+  return reports::write(report);
 }
 
 }  // namespace

@@ -154,7 +154,8 @@ void add_waits_for_shards(shard_duty& of, const services& shared) {
   constexpr milliseconds wait_max = 1min;
   auto& d = of.duty;
   for (const auto& [shard, waited] : shared.shards_awaited_by(d.name)) {
-    d.last_error.append(d.last_error.empty() ? "" : " ").append(describe_silence(shared, shard));
+    if (const auto silence = describe_silence(shared, shard); !d.last_error.ends_with(silence))
+      d.last_error.append(d.last_error.empty() ? "" : " ").append(silence);
     d.time_left = std::min(d.time_left.value_or(wait_max), wait_max - waited);
     if (const auto microservice = microservice_of(shared.system, {shard, shared.settings.place.shards}))
       std::ranges::move(outages_of(shared.system, shared.system.microservices[*microservice].front()), std::back_inserter(of.causes));

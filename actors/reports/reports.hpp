@@ -32,6 +32,9 @@
 namespace crema {
 struct health_report;
 }
+namespace crema::reports {
+struct external_service;
+}
 
 namespace crema::actors {
 
@@ -50,7 +53,7 @@ std::string missing_setting(const services& shared, const context_declaration& s
 /// The age of the first call in the outbox, or nullopt if there is none.
 std::optional<std::chrono::milliseconds> oldest_call_age(const services& shared, const context_declaration& service);
 /// Of one external service, or of all that are shown.
-nlohmann::json services_report(const services& shared, std::optional<std::uint16_t> only);
+std::vector<reports::external_service> services_report(const services& shared, std::optional<std::uint16_t> only);
 /// Adds the component "services", if any is shown.
 void add_services_health(health_report& to, const services& shared);
 /// The overload for a non-leader: reports its own missing settings, and the pause stored in its `replica`, if any.

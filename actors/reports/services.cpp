@@ -7,6 +7,7 @@
 #include "actors/supervision/services.hpp"
 #include "core/base/text/text.hpp"
 #include "core/queries/health_report.hpp"
+#include "core/reports/external_service.hpp"
 #include "recovery/tables/restore_marks.hpp"
 #include "storage/layout/layout.hpp"
 
@@ -16,20 +17,17 @@ using nlohmann::json;
 
 namespace {
 
-// `service`: as services_report() shows it.
-void add_conditions(health_report& to, const json& service) {
+void add_conditions(health_report& to, const reports::external_service& service) {
   constexpr std::chrono::minutes long_wait{15};
-  const auto name = service.at("name").get<std::string>();
+  const auto& name = service.name;
   to.details.emplace("services", json::object());
-  for (const auto* const reason : {"missingSetting", "unauthorized"})
-    if (service.contains(reason))
-      to.conditions.push_back({condition_type::calls_blocked, name, "Calls wait: " + service.value(reason, "") + "."});
-  if (service.contains("refusal"))
-    to.conditions.push_back({condition_type::calls_refused, name, capitalized(service.value("refusal", ""))});
-  if (service.value("state", "") == "paused") to.conditions.push_back({condition_type::calls_paused, name});
-  if (milliseconds(service.value("oldestAgeMs", std::int64_t{0})) < long_wait) return;
+  for (const auto* const reason : {&service.missing_setting, &service.unauthorized})
+    if (*reason) to.conditions.push_back({condition_type::calls_blocked, name, "Calls wait: " + **reason + "."});
+  if (service.refusal) to.conditions.push_back({condition_type::calls_refused, name, capitalized(*service.refusal)});
+  if (service.state == "paused") to.conditions.push_back({condition_type::calls_paused, name});
+  if (milliseconds(service.oldest_age_ms.value_or(0)) < long_wait) return;
   auto& waiting = to.conditions.emplace_back(condition{condition_type::calls_waiting, name, "The oldest has waited for over 15 minutes."});
-  waiting.waiting.messages = service.at("waiting");
+  waiting.waiting.messages = static_cast<std::uint64_t>(service.waiting);
   for (const auto cause : {condition_type::calls_blocked, condition_type::calls_paused, condition_type::circuit_open})
     waiting.causes.push_back({cause, name});
   waiting.causes.push_back({condition_type::context_stopped, name});
@@ -70,18 +68,18 @@ std::optional<milliseconds> oldest_call_age(const services& shared, const contex
   return call ? std::optional(milliseconds(std::max<std::int64_t>(0, shared.time.wall().ms - call->recorded_at.ms))) : std::nullopt;
 } catch (const std::exception&) { return std::nullopt; }  // the scrub reports damage
 
-json services_report(const services& shared, std::optional<std::uint16_t> only) {
-  json all = json::array();
+std::vector<reports::external_service> services_report(const services& shared, std::optional<std::uint16_t> only) {
+  std::vector<reports::external_service> all;
   for (const auto& c : shared.system.contexts) {
     if (!c.service || (only ? c.index != *only : !is_shown(shared, c))) continue;
     const auto& s = shared.contexts[c.index];
     const auto* const state = s.service.paused ? "paused" : s.stopped ? "stopped" : "running";
-    json j{{"name", c.name}, {"state", state}, {"circuit", name_of(s.bulkhead.state.load())}, {"waiting", s.all_waiting()}};
-    if (const auto age = oldest_call_age(shared, c)) j["oldestAgeMs"] = age->count();
-    if (const auto missing = missing_setting(shared, c); !missing.empty()) j["missingSetting"] = missing;
-    if (const auto reason = s.service.unauthorized.get(); !reason.empty()) j["unauthorized"] = refused_credentials(c, reason);
-    if (const auto reason = s.service.refusal.get(); !reason.empty()) j["refusal"] = "the service keeps refusing " + reason;
-    all.push_back(std::move(j));
+    auto& shown =
+        all.emplace_back(reports::external_service{c.name, state, std::string(name_of(s.bulkhead.state.load())), s.all_waiting()});
+    if (const auto age = oldest_call_age(shared, c)) shown.oldest_age_ms = age->count();
+    if (const auto missing = missing_setting(shared, c); !missing.empty()) shown.missing_setting = missing;
+    if (const auto reason = s.service.unauthorized.get(); !reason.empty()) shown.unauthorized = refused_credentials(c, reason);
+    if (const auto reason = s.service.refusal.get(); !reason.empty()) shown.refusal = "the service keeps refusing " + reason;
   }
   return all;
 }
@@ -90,16 +88,16 @@ void add_services_health(health_report& to, const services& shared) {
   const auto all = services_report(shared, {});
   if (all.empty()) return;
   for (const auto& service : all) add_conditions(to, service);
-  to.details["services"]["details"] = all;
+  to.details["services"]["details"] = reports::write(all);
 }
 
 void add_services_health(health_report& to, const system_declaration& system, const system_settings& settings,
                          const service_transport& transport, const storage::store* replica) {
   for (const auto& c : system.contexts) {
     if (!c.service || !c.is_used(settings)) continue;
-    json service{{"name", c.name}};
-    if (const auto missing = transport.missing_setting(c); !missing.empty()) service["missingSetting"] = missing;
-    if (replica != nullptr && is_paused_in(*replica, c)) service["state"] = "paused";
+    reports::external_service service{c.name};
+    if (const auto missing = transport.missing_setting(c); !missing.empty()) service.missing_setting = missing;
+    if (replica != nullptr && is_paused_in(*replica, c)) service.state = "paused";
     add_conditions(to, service);
   }
 }

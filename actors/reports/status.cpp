@@ -4,7 +4,6 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -14,6 +13,10 @@
 #include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/health_report.hpp"
+#include "core/reports/books.hpp"
+#include "core/reports/circuit_breakers.hpp"
+#include "core/reports/context.hpp"
+#include "core/reports/supervision_tree.hpp"
 #include "recovery/tables/open_items.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
@@ -25,80 +28,83 @@ using nlohmann::json;
 
 namespace {
 
-json json_of(const std::string& name, const supervision_registry::entry& e) {
-  json j{{"name", name}, {"state", e.state}, {"restarts", e.restarts}, {"lifetime", "permanent"}};
-  if (e.state == "restarting") j["backoffMs"] = e.waits_ms;
-  if (!e.last_failure.empty()) j["lastFailure"] = e.last_failure;
-  return j;
+using reports::supervision_tree;
+
+supervision_tree supervised_actor(const std::string& name, const supervision_registry::entry& e) {
+  supervision_tree actor{.name = name, .state = e.state, .lifetime = "permanent", .restarts = e.restarts};
+  if (e.state == "restarting") actor.backoff_ms = e.waits_ms;
+  if (!e.last_failure.empty()) actor.last_failure = e.last_failure;
+  return actor;
 }
 
-void add_strategy(json& to, const std::vector<std::int64_t>& failures_ms, const runtime_settings& s, std::int64_t now_ms) {
+void add_strategy(supervision_tree& to, const std::vector<std::int64_t>& failures_ms, const runtime_settings& s, std::int64_t now_ms) {
   const auto recent = [&](std::int64_t at_ms) { return now_ms - at_ms < s.restart_period.count(); };
-  to["strategy"] = "one_for_one";
-  to["intensity"] = s.restart_intensity;
-  to["periodMs"] = s.restart_period.count();
-  to["restartsInPeriod"] = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
+  to.strategy = "one_for_one";
+  to.intensity = s.restart_intensity;
+  to.period_ms = s.restart_period.count();
+  to.restarts_in_period = std::count_if(failures_ms.begin(), failures_ms.end(), recent);
 }
 
 // The registry's paths are those of the fault targets, which do not show that the bulkhead is the parent of the partitions.
-json children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board, const services& shared) {
+//
+// A shard also has actors for the contexts of other microservices, such as relays. It lists only those that have failed, because the others
+// would make a context look healthy whose own process is dead.
+std::vector<supervision_tree> children_of(const context_declaration& c, const std::map<std::string, supervision_registry::entry>& board,
+                                          const services& shared) {
   constexpr std::string_view partition = "partition-";
   const auto& s = shared.contexts[c.index];
   const auto prefix = c.name + "/";
-  json partitions = json::array();
+  const bool is_foreign = shared.locations.is_foreign(c);
+  std::vector<supervision_tree> partitions, children;
   for (std::size_t p = 0; p < s.active_in.size(); ++p) {
     const auto name = std::string(partition) + std::to_string(p);
     if (const auto at = board.find(prefix + name); at != board.end())
-      partitions.emplace_back(json_of(name, at->second))["active"] = s.active_in[p].load();
+      partitions.emplace_back(supervised_actor(name, at->second)).active = s.active_in[p].load();
   }
-  json children = json::array();
   for (const auto& [path, child] : board) {
-    if (!path.starts_with(prefix)) continue;
+    if (!path.starts_with(prefix) || (is_foreign && child.restarts == 0 && child.last_failure.empty())) continue;
     const auto name = path.substr(prefix.size());
     if (name.starts_with(partition)) continue;
-    auto& j = children.emplace_back(json_of(name, child));
+    auto& actor = children.emplace_back(supervised_actor(name, child));
     // A service has no bulkhead actor: its call dispatcher has the circuit and the slots.
-    if (name != (c.service ? "calls" : "bulkhead")) continue;
-    j["circuit"] = name_of(s.bulkhead.state.load());
-    j["slots"] = {{"inFlight", s.bulkhead.in_flight.load()},
-                  {"maxConcurrent", s.settings.bulkhead.concurrent_max},
-                  {"queued", s.bulkhead.queued.load()}};
+    if (is_foreign || name != (c.service ? "calls" : "bulkhead")) continue;
+    actor.circuit = name_of(s.bulkhead.state.load());
+    actor.slots =
+        supervision_tree::bulkhead_slots{s.bulkhead.in_flight.load(), s.settings.bulkhead.concurrent_max, s.bulkhead.queued.load()};
     if (partitions.empty()) continue;
-    add_strategy(j, shared.board.failures_of(path + "/"), shared.settings, shared.time.steady_ms());
-    j["children"] = partitions;
+    add_strategy(actor, shared.board.failures_of(path + "/"), shared.settings, shared.time.steady_ms());
+    actor.children = partitions;
   }
   return children;
 }
 
 const char* status_of(bool balanced, bool broken) { return balanced ? "balanced" : broken ? "broken" : "pending"; }
 
-json json_of(const book_declaration& book, const counted_books::book& counted, const std::string& context) {
+reports::book report_of(const book_declaration& book, const counted_books::book& counted, const std::string& context) {
   const auto& [s, broken_before, is_up_to_date] = counted;
-  json differences = json::array();
+  reports::book shown{.name = book.name,
+                      .says = book.invariant_text,
+                      .status = status_of(s.balanced() && is_up_to_date, s.broken + s.groups_broken > 0),
+                      .left = {book.left, s.left},
+                      .right = {book.right, s.right},
+                      .open = s.open,
+                      .broken = s.broken};
   for (const auto& d : s.oldest)
-    differences.push_back({{"of", aggregate_name(context, d.number)},
-                           {"left", d.left},
-                           {"right", d.right},
-                           {"since", to_iso_text(d.since)},
-                           {"status", status_of(false, d.since.ms < broken_before.ms)}});
-  json j{{"name", book.name},
-         {"says", book.invariant_text},
-         {"status", status_of(s.balanced() && is_up_to_date, s.broken + s.groups_broken > 0)},
-         {"left", {{"name", book.left}, {"sum", s.left}}},
-         {"right", {{"name", book.right}, {"sum", s.right}}},
-         {"open", s.open},
-         {"broken", s.broken},
-         {"differences", std::move(differences)}};
-  if (s.groups > 0) j["groups"] = s.groups;
-  if (s.written_off > 0) j["writtenOff"] = {{"numbers", s.written_off}, {"difference", s.written_off_amount}};
-  return j;
+    shown.differences.push_back(json{{"of", aggregate_name(context, d.number)},
+                                     {"left", d.left},
+                                     {"right", d.right},
+                                     {"since", to_iso_text(d.since)},
+                                     {"status", status_of(false, d.since.ms < broken_before.ms)}});
+  if (s.groups > 0) shown.groups = s.groups;
+  if (s.written_off > 0) shown.written_off = reports::book::write_offs{s.written_off, s.written_off_amount};
+  return shown;
 }
 
-void add_comparison(json& book, const telemetry::duty& comparison, timestamp now) {
-  if (comparison.age) book["comparedUntil"] = to_iso_text({now.ms - comparison.age->count()});
+void add_comparison(reports::book& book, const telemetry::duty& comparison, timestamp now) {
+  if (comparison.age) book.compared_until = to_iso_text({now.ms - comparison.age->count()});
   if (!comparison.is_overdue()) return;
-  book["overdue"] = describe_overdue(comparison, now);
-  if (book.at("status") == "balanced") book["status"] = "pending";
+  book.overdue = describe_overdue(comparison, now);
+  if (book.status == "balanced") book.status = "pending";
 }
 
 // Whether the book belongs to an unused context and has counted no event.
@@ -123,18 +129,21 @@ std::uint64_t first_offset_since(const storage::snapshot& now, const type_catalo
   return recent;
 }
 
+using link_rate = std::optional<double> reports::context::link::*;
+
 // What a shard has sent per second during the last `rate_period`. It is read from the journal, so it costs nothing until it is asked for,
 // and the rates of all shards add up.
 struct recent_traffic {
-  std::map<std::tuple<std::uint16_t, std::uint16_t, std::string_view>, double> sent;  // by sender, receiver and kind
+  std::map<std::pair<std::uint16_t, std::uint16_t>, reports::context::link> sent;  // by sender and receiver
   std::map<const record_type*, double> events;
 
   void add(const storage::journal_record& r, double rate) {
     for (const auto& event : r.events) events[&event.type()] += rate;
     if (r.arrived_from) return;  // the sender's shard counts them
     for (const auto& m : r.messages) {
-      const auto* const kind = m.payload.as<notification>() != nullptr ? "notifications" : m.call ? "calls" : "messages";
-      sent[{m.from.context, m.to.context, kind}] += rate;
+      auto& link = sent[{m.from.context, m.to.context}];
+      auto& of_kind = m.payload.as<notification>() != nullptr ? link.notifications : m.call ? link.calls : link.messages;
+      of_kind = of_kind.value_or(0.0) + rate;
     }
   }
 };
@@ -163,41 +172,42 @@ recent_traffic sample_traffic(const services& shared) try {
 } catch (const std::exception&) { return {}; }
 
 // The other contexts that this one is declared to reach. Every shard lists them all, so none is lost with a missing shard.
-json links_of(const services& shared, const context_declaration& c, const recent_traffic& traffic) {
+std::vector<reports::context::link> links_of(const services& shared, const context_declaration& c, const recent_traffic& traffic) {
   const auto& system = shared.system;
-  std::map<std::uint16_t, json> links;  // by receiver
-  const auto add = [&](std::uint16_t to, const char* kind) {
-    const auto found = traffic.sent.find({c.index, to, kind});
-    links[to][kind] = found == traffic.sent.end() ? 0.0 : found->second;
+  using link = reports::context::link;
+  std::map<std::uint16_t, link> links;  // by receiver
+  const auto add = [&](std::uint16_t to, link_rate kind) {
+    const auto found = traffic.sent.find({c.index, to});
+    links[to].*kind = found == traffic.sent.end() ? 0.0 : (found->second.*kind).value_or(0.0);
   };
   for (const auto* const command : c.asks)
-    if (const auto* const partner = system.receiver_of(*command)) links[partner->index]["asks"] = true;
+    if (const auto* const partner = system.receiver_of(*command)) links[partner->index].asks = true;
   for (const auto& p : system.policies)
-    if (c.evolver_of(*p.event) != nullptr) add(p.receiver, "messages");
+    if (c.evolver_of(*p.event) != nullptr) add(p.receiver, &link::messages);
   for (const auto& s : system.sweeps)
-    if (c.evolver_of(*s.event) != nullptr) add(s.receiver, "messages");
+    if (c.evolver_of(*s.event) != nullptr) add(s.receiver, &link::messages);
   for (const auto& n : system.notifications) {
     if (c.evolver_of(*n.event) == nullptr) continue;
-    add(n.context, "notifications");
-    if (const auto* const service = system.find_context(shared.settings.notification_service)) add(service->index, "notifications");
+    add(n.context, &link::notifications);
+    if (const auto* const service = system.find_context(shared.settings.notification_service)) add(service->index, &link::notifications);
   }
   for (const auto& to : system.contexts) {
     // A context does not declare its calls, but it handles their results.
     const auto is_caller = [&](const call_declaration& call) { return call.unknown_type && c.handler_of(*call.unknown_type); };
-    if (to.service && std::ranges::any_of(to.service->calls, is_caller)) add(to.index, "calls");
+    if (to.service && std::ranges::any_of(to.service->calls, is_caller)) add(to.index, &link::calls);
     for (const auto& event : c.events) {
       const auto projects = [&](const view_declaration& v) { return v.context == to.index && !v.source && v.projection_of(*event.type); };
       if (std::ranges::none_of(system.views, projects)) continue;
       const auto found = traffic.events.find(event.type);
-      auto& rate = links[to.index]["events"];
-      rate = (rate.is_null() ? 0.0 : rate.get<double>()) + (found == traffic.events.end() ? 0.0 : found->second);
+      auto& rate = links[to.index].events;
+      rate = rate.value_or(0.0) + (found == traffic.events.end() ? 0.0 : found->second);
     }
   }
-  json all = json::array();
-  for (auto& [to, link] : links) {
+  std::vector<link> all;
+  for (auto& [to, one] : links) {
     if (to == c.index || !is_shown(shared, system.contexts[to])) continue;
-    link["name"] = system.contexts[to].name;
-    all.push_back(std::move(link));
+    one.name = system.contexts[to].name;
+    all.push_back(std::move(one));
   }
   return all;
 }
@@ -208,7 +218,9 @@ std::vector<storage::build_state> readable_builds(const storage::store& of) try 
   return storage::unfinished_builds(*of.read());
 } catch (const std::exception&) { return {}; }
 
-json show_build(const storage::build_state& b) { return {{"name", b.name}, {"state", b.status()}, {"done", b.done}, {"total", b.total}}; }
+static reports::context::build report_of_build(const storage::build_state& b) { return {b.name, std::string(b.status()), b.done, b.total}; }
+
+json show_build(const storage::build_state& b) { return reports::write(report_of_build(b)); }
 
 static json json_of_items(const std::vector<storage::loss_item>& items, const system_declaration& system) {
   auto all = json::array();
@@ -270,113 +282,110 @@ static std::optional<shard_id> unreachable_shard(const services& shared, const c
 }
 
 json circuit_breakers_report(const services& shared) {
-  json all = json::object();
+  reports::circuit_breakers all;
   for (const auto& c : shared.system.contexts) {
     if (!is_shown(shared, c)) continue;
     const auto& b = shared.contexts[c.index].bulkhead;
     const auto& s = shared.contexts[c.index].settings.bulkhead;
-    all[c.name] = {
-        {"state", name_of(b.state.load())},
-        {"inFlight", b.in_flight.load()},
-        {"queued", b.queued.load()},
-        {"window", {{"calls", b.calls.load()}, {"failed", b.window_failed.load()}, {"slow", b.window_slow.load()}}},
-        {"total",
-         {{"passed", b.passed.load()}, {"refused", b.refused.load()}, {"timedOut", b.timed_out.load()}, {"failed", b.failed.load()}}},
-        {"limits",
-         {{"maxConcurrent", s.concurrent_max},
-          {"maxQueued", s.queued_max},
-          {"callTimeoutMs", s.call_timeout.count()},
-          {"failureRatePercent", s.failure_rate_percent},
-          {"openMs", s.open_time.count()}}}};
+    auto& shown = all.by_context[c.name];
+    shown.state = name_of(b.state.load());
+    shown.in_flight = b.in_flight.load();
+    shown.queued = b.queued.load();
+    shown.window = {b.calls.load(), b.window_failed.load(), b.window_slow.load()};
+    shown.total = {b.passed.load(), b.refused.load(), b.timed_out.load(), b.failed.load()};
+    shown.limits = {{"maxConcurrent", s.concurrent_max},
+                    {"maxQueued", s.queued_max},
+                    {"callTimeoutMs", s.call_timeout.count()},
+                    {"failureRatePercent", s.failure_rate_percent},
+                    {"openMs", s.open_time.count()}};
     if (const auto shard = unreachable_shard(shared, c)) {
-      all[c.name]["state"] = "OPEN";
-      all[c.name]["unreachable"] = capitalized(describe_shard(shared.system, {*shard, shared.settings.place.shards})) + " does not answer.";
+      shown.state = "OPEN";
+      shown.unreachable = describe_silence(shared, *shard);
     }
     if (const auto o = b.opening.get()) {
-      auto& opened = all[c.name]["opened"];
+      auto& opened = shown.opened.emplace();
       opened = {{"at", to_iso_text(o->at)}, {"calls", o->window.calls}, {"failed", o->window.failed}, {"slow", o->window.slow}};
       if (!o->last_error.empty()) opened["lastError"] = o->last_error;
     }
   }
-  return {{"circuitBreakers", all}};
+  return reports::write(all);
 }
 
 json supervisors_report(const services& shared) {
   const auto board = shared.board.all();
   const auto now = shared.time.steady_ms();
-  json tree{{"name", "root"}, {"children", json::array()}};
-  add_strategy(tree, shared.board.failures_of(""), shared.settings, now);
+  supervision_tree root{.name = "root", .children = std::vector<supervision_tree>()};
+  add_strategy(root, shared.board.failures_of(""), shared.settings, now);
   for (const auto& [path, e] : board) {
     if (path.find('/') != std::string::npos) continue;
-    auto child = json_of(path, e);
+    auto child = supervised_actor(path, e);
     if (const auto* c = shared.system.find_context(path)) {
       if (e.restarts == 0 && !is_shown(shared, *c)) continue;
       const auto& s = shared.contexts[c->index];
       add_strategy(child, shared.board.failures_of(path + "/"), shared.settings, now);
-      child["running"] = s.running.load();
-      child["active"] = s.active.load();
-      child["mailbox"] = s.mailbox.load();
-      child["entityAndChildRestarts"] = s.restarts.load();
-      child["children"] = children_of(*c, board, shared);
+      child.running = s.running.load();
+      child.entity_and_child_restarts = s.restarts.load();
+      child.children = children_of(*c, board, shared);
+      if (!shared.locations.is_foreign(*c)) {
+        child.active = s.active.load();
+        child.mailbox = s.mailbox.load();
+      }
     }
-    tree["children"].push_back(std::move(child));
+    root.children->push_back(std::move(child));
   }
-  return tree;
+  return reports::write(root);
 }
 
 json contexts_report(const services& shared) {
-  json all = json::array();
+  std::vector<reports::context> all;
   const auto builds = readable_builds(shared.store);
   const storage::derived_catalog declared(shared.system);
   const auto traffic = sample_traffic(shared);
   for (const auto& c : shared.system.contexts) {
     if (!is_shown(shared, c)) continue;
     const auto& s = shared.contexts[c.index];
-    const auto* state = find_shard(shared, c, std::bind_front(&services::is_shard_down, &shared)) ? "unavailable"
-                        : !s.running                                                              ? "stopped"
-                        : s.lanes_closed > 0                                                      ? "starting"
-                                                                                                  : "running";
-    all.push_back({{"name", c.name},
-                   {"state", state},
-                   {"active", s.active.load()},
-                   {"outbox", s.all_waiting()},
-                   {"timers", s.timers.load()},
-                   {"mailbox", s.mailbox.load()},
-                   {"restarts", s.restarts.load()},
-                   {"deadLetters", s.dead_letters.load()},
-                   {"links", links_of(shared, c, traffic)}});
-    if (c.service) all.back()["kind"] = "service";
+    auto& shown = all.emplace_back();
+    shown.name = c.name;
+    shown.state = !s.running ? "stopped" : s.lanes_closed > 0 ? "starting" : "running";
+    if (c.service) shown.kind = "service";
+    shown.active = s.active.load();
+    shown.outbox = s.all_waiting();
+    shown.timers = s.timers.load();
+    shown.mailbox = s.mailbox.load();
+    shown.restarts = s.restarts.load();
+    shown.dead_letters = s.dead_letters.load();
+    shown.links = links_of(shared, c, traffic);
     for (const auto& b : builds)
       if (const auto* const of = declared.find(b.of); of != nullptr && of->context == c.index)
-        all.back()["builds"].push_back(show_build(b));
+        (shown.builds ? *shown.builds : shown.builds.emplace()).push_back(report_of_build(b));
   }
-  return all;
+  return reports::write(all);
 }
 
 json books_report(services& shared) {
   constexpr std::size_t differences_listed_max = 20;
   const auto seen = shared.books.look(shared.time.wall(), shared.settings.books_pending, differences_listed_max);
-  json books = json::array();
+  reports::books report;
   const auto comparisons = scheduled_work_report(shared);
   bool balanced = true, broken = false;
   for (std::size_t i = 0; i < seen.books.size(); ++i) {
     const auto& book = shared.system.books[i];
     const auto& counted = seen.books[i];
     if (is_idle(shared, book, counted.sums)) continue;
-    books.push_back(json_of(book, counted, shared.system.contexts[book.context].name));
+    auto& shown = report.all.emplace_back(report_of(book, counted, shared.system.contexts[book.context].name));
     if (const auto by = std::ranges::find(comparisons, book.compared_by, &telemetry::duty::name); by != comparisons.end())
-      add_comparison(books.back(), *by, shared.time.wall());
-    balanced = balanced && books.back().at("status") == "balanced";
+      add_comparison(shown, *by, shared.time.wall());
+    balanced = balanced && shown.status == "balanced";
     broken = broken || counted.sums.broken + counted.sums.groups_broken > 0;
   }
   const auto committed = shared.journal.durable();
   const auto position = shared.system.books.empty() ? std::max(committed, seen.position) : seen.position;  // nothing to count
-  return {{"status", status_of(balanced, broken)},
-          {"upTo", position - 1},
-          {"at", seen.at.ms == 0 ? json() : json(to_iso_text(seen.at))},
-          {"behind", storage::journal_follower::lag(position, committed)},
-          {"pendingSeconds", shared.settings.books_pending.count()},
-          {"books", std::move(books)}};
+  report.status = status_of(balanced, broken);
+  report.up_to = position - 1;
+  report.behind = storage::journal_follower::lag(position, committed);
+  if (seen.at.ms != 0) report.at = to_iso_text(seen.at);
+  report.pending_seconds = shared.settings.books_pending.count();
+  return reports::write(report);
 }
 
 }  // namespace crema::actors

@@ -10,6 +10,7 @@
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
 #include "core/base/telemetry/span_excerpt.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/encoding/principal_codec.hpp"
 #include "storage/queries/causal_tree.hpp"
@@ -183,7 +184,7 @@ class tree_writer {
     if (s.record) {
       j["sequence"] = offset_of(s.record->sequence, s.shard);
       j["handledMs"] = s.record->at.ms * 1000;
-      if (shared_.shards > 1) j["shard"] = s.shard;
+      if (has_several_shards(shared_.system, shared_.shards)) j["shard"] = s.shard;
       if (!s.node.empty()) j["node"] = s.node;
       if (s.cause != storage::step_cause::notification) add_record(j, s);
     }

@@ -10,7 +10,9 @@
 #include "actors/reports/backlog_scan.hpp"
 #include "actors/reports/reports.hpp"
 #include "actors/supervision/services.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
+#include "core/reports/lists.hpp"
 #include "storage/journal/stored_journal.hpp"
 #include "storage/layout/layout.hpp"
 
@@ -25,11 +27,7 @@ constexpr std::size_t listed_max = 100;
 /// In report order: problems first.
 enum class reason : std::uint8_t { failing, receiver_down, context_stopped, paused, circuit_open, queued, in_transit, not_due };
 
-std::string_view name_of(reason r) noexcept {
-  constexpr std::string_view names[] = {"failing",      "receiver down", "context stopped", "paused",
-                                        "circuit open", "queued",        "in transit",      "not due"};
-  return names[static_cast<std::size_t>(r)];
-}
+std::string_view name_of(reason r) noexcept { return reports::waiting_states[static_cast<std::size_t>(r)]; }
 
 struct waiting {
   reason why = reason::in_transit;
@@ -209,7 +207,7 @@ json holds_report(services& shared, std::optional<std::uint16_t> context) {
   std::erase_if(all, [&](const auto& h) { return context && h.subject.context != *context; });
   std::ranges::sort(all, {}, [](const auto& h) { return std::tuple(h.since, h.by->id, h.subject.context, h.subject.id); });
   const auto name = [&](const storage::address& a) { return aggregate_name(shared.system.contexts[a.context].name, a.id); };
-  json rows = json::array();
+  reports::rows rows;
   for (const auto& h : std::span(all).first(std::min(all.size(), listed_max))) {
     const bool is_remote = h.by->id.shard != shared.settings.place.shard;
     auto& row = rows.emplace_back(json{{"aggregate", name(h.subject)},
@@ -217,18 +215,18 @@ json holds_report(services& shared, std::optional<std::uint16_t> context) {
                                        {"root", name(h.by->root)},
                                        {"since", to_iso_text(h.since)},
                                        {"waiting", h.waiting}});
-    if (is_remote) row["rootShard"] = h.by->id.shard;
+    if (is_remote && has_several_shards(shared.system, shared.settings.place.shards)) row["rootShard"] = h.by->id.shard;
     if (h.oldest_waiter) row["oldestWaiter"] = name(h.oldest_waiter->root);
   }
-  return {{"holds", rows}, {"more", all.size() - rows.size()}};
+  return reports::write(reports::holds{rows, all.size() - rows.size()});
 }
 
 json outbox_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   const lister list(shared, now);
   const auto found = list.select(backlog::outbox, filter);
-  json rows = json::array();
-  for (const auto& w : found.listed) rows.push_back(list.shown(w));
-  return {{"messages", std::move(rows)}, {"more", found.more}};
+  reports::outbox report{.more = found.more};
+  for (const auto& w : found.listed) report.listed.push_back(list.shown(w));
+  return reports::write(report);
 }
 
 pending_effect pending_effect_of(const services& shared, const storage::snapshot& now, storage::stored_message message) {
@@ -241,9 +239,9 @@ pending_effect pending_effect_of(const services& shared, const storage::snapshot
 json calls_report(const services& shared, const storage::snapshot& now, const backlog_filter& filter) {
   const lister list(shared, now);
   const auto found = list.select(backlog::calls, filter);
-  json rows = json::array();
-  for (const auto& w : found.listed) rows.push_back(list.shown_call(w));
-  return {{"calls", std::move(rows)}, {"more", found.more}};
+  reports::calls report{.more = found.more, .services = services_report(shared, filter.context)};
+  for (const auto& w : found.listed) report.listed.push_back(list.shown_call(w));
+  return reports::write(report);
 }
 
 namespace {

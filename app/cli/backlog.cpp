@@ -95,9 +95,9 @@ int change_backlog(const remote& node, const std::string& list, const std::strin
   node.print(outcome, [&](const json&) { print_backlog_outcome(node.out, outcome, done, o.dry_run); });
 
   std::string failures;
-  for (const auto& shard : array_at(outcome, "failedShards"))
-    failures += "\n  shard " + std::to_string(shard.value("shard", 0)) + ", " + text_at(shard, "outcome") + ": " +
-                text_at(shard, "reason", long_text);
+  for (const auto& shard : array_at(outcome, "failedShards"))  // the shards of one microservice give the same reason
+    if (const auto line = "\n  " + text_at(shard, "outcome") + ": " + text_at(shard, "reason", long_text); !failures.ends_with(line))
+      failures += line;
   if (!failures.empty()) throw command_failed(with_program_name("This is incomplete. See: crema cluster status") + failures);
   if (member_at(outcome, "unknown") > 0)
     throw command_failed("The outcome of some entries is unknown. Check the list before you repeat the command.");

@@ -240,10 +240,23 @@ json remote::document_of(const outbound::answer& a) const {
   return document;
 }
 
+// "These shards did not answer: 0, 3", or else the microservices that have them.
+static std::string describe_missing(const remote& node, const std::string& shards) {
+  std::string names;
+  try {
+    const auto missing = json_or_discarded("[" + shards + "]"), cluster = node.fetch("/actuator/cluster");
+    const auto is_missing = [&](const json& shard) { return std::count(missing.begin(), missing.end(), shard) > 0; };
+    for (const auto& microservice : array_at(cluster, "microservices"))
+      if (const auto& own = array_at(microservice, "shards"); std::any_of(own.begin(), own.end(), is_missing))
+        names.append(names.empty() ? "" : ", ").append(text_at(microservice, "name"));
+  } catch (const std::runtime_error&) {}  // then the numbers must do
+  return names.empty() ? "These shards did not answer: " + shards : "These microservices did not answer: " + names;
+}
+
 void remote::require_all_shards() const {
   if (missing_shards_.empty()) return;
-  throw command_failed("This is incomplete. These shards did not answer: " + missing_shards_ +
-                       with_program_name(". See: crema cluster status"));
+  const auto shards = missing_shards_;  // the next request replaces them
+  throw command_failed("This is incomplete. " + describe_missing(*this, shards) + with_program_name(". See: crema cluster status"));
 }
 
 int remote::print(const json& document, const std::function<void(const json&)>& for_people) const {

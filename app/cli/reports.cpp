@@ -107,7 +107,8 @@ std::string reason_of(const json& item, const std::string& receiver) {
   if (state == "queued") return "queued behind an older message to the same receiver";
   if (state == "chain in progress") return "held by a chain that is still in progress";
   if (state == "waiting for another shard")
-    return "waits for the verdict of its chain's root in shard " + member_at(item, "rootShard").dump();
+    return "waits for the verdict of its chain's root in " +
+           (item.contains("rootShard") ? "shard " + member_at(item, "rootShard").dump() : "another microservice");
   if (state == "not due") return "a timer, due " + time_at(item, "dueAt");
   return state;
 }

@@ -190,7 +190,7 @@ void scale_under_overload(const definition& system, milliseconds time, report& o
   const auto& partner = system.partner;
   const auto count = std::to_string(cluster_size);
   describe_overload(partner, overload);
-  deployment nodes(system, {{partner, overload.settings}});
+  deployment nodes(system, {{partner, overload.settings}, {"cluster", {{"shards", cluster_size}}}});
   workload load(nodes, system, workload::kind::partner_calls);
   const auto one_node = measure_overload(nodes, load, overload, time / 2);
   out.add_row("1 node", one_node);
@@ -206,6 +206,7 @@ void scale_under_overload(const definition& system, milliseconds time, report& o
   out.check(scaled.accepted_percent() > one_node.accepted_percent(), count + " nodes accept a larger share than the single node");
   load.verify(out);
   out.add_note("The rows count the nodes of " + partner + ". Each other microservice has one node throughout.");
+  out.add_note("A microservice leads with one node for each of its shards, so this drill sets cluster.shards to " + count + ".");
   out.add_note("The limit here is the bulkhead of " + partner + ", of which each node has its own.");
   out.add_note(count + " nodes have more capacity than these customers need, so the gain is less than the number of nodes.");
   out.add_note("This drill does not measure CPU scaling: with " + count + " nodes, all processes together used " + cores + " of the " +
@@ -216,7 +217,7 @@ void grow_and_shrink(const definition& system, milliseconds time, report& out) {
   constexpr int remove_after_ms = 1000 * seconds_max;  // so that only their own stop removes the added nodes
   const auto& partner = system.partner;
   print_line("A new deployment follows, in which " + partner + " is not slow");
-  deployment nodes(system, {{"cluster", {{"removeAfterMs", remove_after_ms}}}});
+  deployment nodes(system, {{"cluster", {{"shards", cluster_size}, {"removeAfterMs", remove_after_ms}}}});
   workload load(nodes, system, workload::kind::partner_calls);
   const auto counted = load.run(steady_customers, steady_pause_max, [&] {
     keep_accepting(nodes, load, time / 4);

@@ -123,9 +123,11 @@ class launcher {
   void show(std::string_view name, std::string_view line) const { std::cout << padded(name, name_width_) << " | " << line << std::endl; }
   void say(const std::string& line) const { show(own_name, line); }
 
-  // Each node logs each of its connections, which would bury the rest. Its log file has all lines.
+  // Each node logs each of its connections, which would bury the rest. Its log file has all lines. The line of a notification is its
+  // delivery, so it is shown.
   void show_output(const std::string& name, std::string_view line) const {
-    const bool is_routine = has_level(line, "info ") || (exit_code_ && has_level(line, "warning "));
+    const bool is_routine = (has_level(line, "info ") && line.find(" notificationId=") == std::string_view::npos) ||
+                            (exit_code_ && has_level(line, "warning "));
     if (!is_routine || options_.settings.get_text("log.level") == "debug") show(name, line);
   }
 

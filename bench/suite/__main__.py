@@ -29,7 +29,7 @@ def options_of(arguments):
                         help="the data directory, on the disk to be measured")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a Crema setting for every row")
     parser.add_argument("--before", type=pathlib.Path, metavar="PROGRAM",
-                        help="another build to compare with: a crema for count, isolation, recover, restore and scale, or a cafe for reconcile")
+                        help="another build to compare with: a crema for count, isolation, processor, recover, restore and scale, or a cafe for reconcile")
     options = parser.parse_args(arguments)
     if options.before and not options.before.is_file():
         parser.error(f"--before: there is no file {options.before}")

@@ -41,8 +41,8 @@ def sharded_cluster(bench, count, binary, shards=None, settings_of_node=dict):
         yield cluster
 
 
-def split(bench, binary=crema.BINARY, settings_of_node=dict):
-    return started(bench, lambda directory: Microservices(directory, settings=bench.settings), binary, settings_of_node)
+def split(bench, binary=crema.BINARY, settings_of_node=dict, **options):
+    return started(bench, lambda directory: Microservices(directory, settings=bench.settings, **options), binary, settings_of_node)
 
 
 @contextlib.contextmanager

@@ -83,14 +83,16 @@ int rank_of_role(const nlohmann::json& role) { return role == "leader" ? 3 : rol
 
 bool is_leaderless(const nlohmann::json& shard) { return shard.at("leader") == nlohmann::json(""); }
 
-// Shards without a leader come first. All shards report the same node problems.
+// Shards without a leader come first. All shards report the same node problems, and those of a microservice the same outage.
 std::vector<std::string> problems_of_shards(const std::vector<nlohmann::json>& shards) {
   std::vector<std::string> all;
+  const auto add = [&](const nlohmann::json& problem) {
+    if (std::ranges::count(all, problem.get<std::string>()) == 0) all.push_back(problem);
+  };
   for (const auto& shard : shards)
-    if (is_leaderless(shard)) all.push_back(shard.at("problems").at(0));
+    if (is_leaderless(shard)) add(shard.at("problems").at(0));
   for (const auto& shard : shards)
-    for (const auto& problem : shard.at("problems"))
-      if (std::ranges::count(all, problem.get<std::string>()) == 0) all.push_back(problem);
+    for (const auto& problem : shard.at("problems")) add(problem);
   return all;
 }
 

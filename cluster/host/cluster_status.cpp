@@ -114,6 +114,10 @@ bool has_lost_its_vote(const cluster_view& v, const std::string& node) {
          !has(v.who.voters, announced->second);
 }
 
+bool reaches_any_voter(const cluster_view& v) {
+  return std::ranges::any_of(v.nodes, [&](const auto& n) { return v.is_voter(n.first) && is_reached(v, n.first); });
+}
+
 // A majority of the voters has to be reached; with one less there is none.
 void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems) {
   const auto voters = std::ssize(v.who.voters);
@@ -123,6 +127,10 @@ void evaluate_majority(const cluster_view& v, std::vector<std::string>& problems
   });
   if (v.is_stale) {
     problems.push_back(v.node + " does not know the leader" + in_shard(v) + ", because its replica is blocked. Ask another node.");
+  } else if (leader_of(v).empty() && !v.placement.microservice.empty() && voters > 0 && !reaches_any_voter(v)) {
+    problems.push_back(capitalized(name_of_shard(v)) + " is down: " + v.node + " reaches none of its nodes. Its requests fail, and its " +
+                       "messages wait.");
+    problems.push_back("If the data of " + name_of_shard(v) + with_program_name(" are lost for good, run 'crema recover'."));
   } else if (leader_of(v).empty()) {
     const auto evidence = voters == 0 ? " has not seen a leader since it started"
                                       : " reaches " + std::to_string(reached) + " of the " + std::to_string(voters) + " voters";

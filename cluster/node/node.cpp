@@ -88,9 +88,11 @@ node::node(const node_dependencies& p)
                              : p.cluster.replicas == 0 ? shards
                                                        : of_each_node(std::uint64_t{shards} * p.cluster.replicas);
   const auto busy_slots = is_split ? std::make_shared<actors::node_slots>(system.contexts.size()) : nullptr;
+  const auto fault_counts = std::make_shared<actors::fault_counts>();
   for (shard_id shard = 0; shard < shards; ++shard) {
     auto parts = of_node;
     parts.shard.busy_slots = busy_slots;
+    parts.shard.node_fault_counts = fault_counts;
     parts.whole = this;
     parts.connect = std::bind_front(&shared_transport::open, peer_connections, shard);
     parts.started_at = now;

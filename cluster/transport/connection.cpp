@@ -215,7 +215,8 @@ bool connection::authenticates_as(const std::string& node) {
 }
 
 std::string connection::reason_of(const error_code& e) {
-  if (e == net::error::eof || e == ssl::error::stream_truncated) return "it closed the connection";
+  if (e == net::error::eof || e == ssl::error::stream_truncated || e == net::error::connection_reset || e == net::error::broken_pipe)
+    return std::string(closed_by_peer);
   // OpenSSL's error says that a certificate was not trusted; the verdict says why.
   const long verdict = tls_ ? SSL_get_verify_result(tls_->native_handle()) : X509_V_OK;
   return verdict == X509_V_OK ? e.message() : e.message() + ": " + X509_verify_cert_error_string(verdict);

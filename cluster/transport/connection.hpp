@@ -21,6 +21,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "cluster/transport/frame.hpp"
@@ -38,6 +39,9 @@ using steady = std::chrono::steady_clock;
 
 /// Parses "10.0.0.1:7000" or "[::1]:7000". Returns nullopt for a host name or an invalid address.
 std::optional<tcp::endpoint> numeric_endpoint(const std::string& address);
+
+/// The reason of a connection that its other end has closed or reset.
+inline constexpr std::string_view closed_by_peer = "it closed the connection";
 
 class connection;
 

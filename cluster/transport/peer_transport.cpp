@@ -34,6 +34,10 @@ using namespace std::chrono_literals;
 constexpr std::chrono::milliseconds wait_min = 50ms, wait_max = 1s;  // between two attempts to dial
 constexpr std::size_t strangers_max = 64;
 constexpr std::string_view cut_on_purpose = "an injected fault cuts it";
+// A node that stops on purpose ends its connections with this reason, so that its peers log no warning. FROZEN
+constexpr std::string_view stops_on_purpose = "it is stopping";
+constexpr std::chrono::milliseconds farewell_max = 250ms;  // for the peers to read that reason
+constexpr std::chrono::seconds planned_absence_max = 30s;  // after that, they warn
 
 // For mutually authenticated TLS 1.3: this node's certificate and its trusted CA. Throws std::invalid_argument, which names the setting.
 std::shared_ptr<net::ssl::context> load_certificates(const transport_settings& s) {
@@ -174,9 +178,12 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
       writes_ = false;
     }
     if (stopped_) return;
-    if (is_news)
-      telemetry::log(telemetry::level::warn, was_up ? "a peer connection is down" : "a node cannot be reached",
-                     {{"node", node_}, {"why", why}});
+    if (why.ends_with(stops_on_purpose)) expected_until_ = steady::now() + planned_absence_max;
+    const bool is_overdue = expected_until_ && steady::now() >= *expected_until_;
+    if (is_overdue) expected_until_.reset();
+    if (is_news || is_overdue)
+      telemetry::log(expected_until_ ? telemetry::level::info : telemetry::level::warn,
+                     was_up ? "a peer connection is down" : "a node cannot be reached", {{"node", node_}, {"why", why}});
     dial_later();
     if (was_up) engine_.events.unreachable(node_);
   }
@@ -194,6 +201,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
     auto differences = engine_.compare_settings(w.node, w.settings);
     if (const auto objection = engine_.objection(); !objection.empty()) return c.close(objection);
     failed_dials_ = 0;
+    expected_until_.reset();
     incarnation_ = w.incarnation;
     {
       const lock_guard lock(mutex_);
@@ -270,6 +278,7 @@ class peer : public connection_handler, public std::enable_shared_from_this<peer
   bool stopped_ = false, owes_ping_ = false;
   std::uint32_t ping_ = 0;  // the latest
   steady::time_point pinged_at_;
+  std::optional<steady::time_point> expected_until_;  // set: it has stopped on purpose
 
   mutable mutex mutex_;
   peer_status state_ GUARDED_BY(mutex_);
@@ -354,7 +363,7 @@ class listener {
 
   void accept() {
     acceptor_.async_accept([this](const error_code& e, tcp::socket socket) {
-      if (e == net::error::operation_aborted) return;
+      if (e == net::error::operation_aborted || !acceptor_.is_open()) return;
       if (!e) {
         accept();
         return admit_connection(std::move(socket));
@@ -365,6 +374,15 @@ class listener {
         if (!ended) accept();
       });
     });
+  }
+
+  /// Admits no more connections, and tells the peers that this node stops. `done` is called once they have closed theirs, or are late.
+  void take_leave(const std::function<void()>& done) {
+    error_code ignored;
+    acceptor_.close(ignored);
+    for (const auto& accepted : accepted_)
+      if (const auto c = accepted.lock()) c->refuse(std::string(stops_on_purpose));
+    await_closing(steady::now() + farewell_max, done);
   }
 
   tcp::endpoint endpoint() const { return acceptor_.local_endpoint(); }
@@ -405,6 +423,12 @@ class listener {
     const net::ip::address from_;
   };
 
+  void await_closing(steady::time_point until, const std::function<void()>& done) {
+    if (std::ranges::all_of(accepted_, [](const auto& c) { return c.expired(); }) || steady::now() >= until) return done();
+    pause_.expires_after(1ms);
+    pause_.async_wait([this, until, done](const error_code&) { await_closing(until, done); });
+  }
+
   std::string_view objection_to_name(const hello& h) {
     const auto holder = holder_of_(h.node);
     const lock_guard lock(mutex_);
@@ -422,6 +446,8 @@ class listener {
     const auto c = std::make_shared<connection>(std::move(socket), engine_.certificates, engine_.settings.silence_max, user);
     user->on = c;
     strangers_.push_back(user);
+    std::erase_if(accepted_, [](const auto& accepted) { return accepted.expired(); });
+    accepted_.push_back(c);
     c->accept();
   }
 
@@ -432,7 +458,9 @@ class listener {
       refusals_.last = from + ": " + why;
       count = ++refusals_.count;
     }
-    if (count > 1 && steady::now() - logged_at_ < 10s) return;  // anything that reaches the port could fill the log
+    // A node that starts dials each address of cluster.join, and hangs up once it knows the names of the nodes.
+    if (why == closed_by_peer) return;
+    if (logged_at_ && steady::now() - *logged_at_ < 10s) return;  // anything that reaches the port could fill the log
     logged_at_ = steady::now();
     telemetry::log(telemetry::level::warn, "a connection to the cluster's port was refused",
                    {{"from", from}, {"why", why}, {"refused_so_far", std::to_string(count)}});
@@ -443,8 +471,9 @@ class listener {
   const welcome_handler on_welcome_;
   tcp::acceptor acceptor_;
   net::steady_timer pause_;
-  std::vector<std::weak_ptr<stranger>> strangers_;  // the longest here first
-  steady::time_point logged_at_;
+  std::vector<std::weak_ptr<stranger>> strangers_;   // the longest here first
+  std::vector<std::weak_ptr<connection>> accepted_;  // including those of strangers
+  std::optional<steady::time_point> logged_at_;
 
   mutable mutex mutex_;
   refusals refusals_ GUARDED_BY(mutex_);
@@ -464,7 +493,7 @@ class tcp_transport final : public peer_transport {
     thread_ = std::thread([this] { run(); });
   }
   ~tcp_transport() override {
-    engine_.io.stop();
+    net::post(engine_.io, [this] { listener_.take_leave([this] { engine_.io.stop(); }); });
     thread_.join();
     engine_.disk.stop();
     engine_.disk.join();

@@ -157,31 +157,30 @@ shard_id shard_of_schedule(const system_declaration& system, const schedule_decl
 }
 
 std::string describe_shard(const system_declaration& system, shard_position shard) {
-  if (is_coordination_shard(system, shard.shard)) return "the coordination shard";
-  auto numbered = "shard " + std::to_string(shard.shard);
+  if (system.microservices.empty()) return "shard " + std::to_string(shard.shard);
+  if (shard.shard == coordination_shard) return "the coordination shard";
   const auto owner = microservice_of(system, shard);
-  if (!owner) return numbered;
-  const auto named = "the microservice " + in_quotes(microservice_name(system, *owner));
-  return shards_per_microservice(system, shard.shards) == 1 ? named : numbered + " of " + named;
+  return owner ? "the microservice " + in_quotes(microservice_name(system, *owner)) : "a spare microservice";
+}
+
+std::string describe_single_shard(const system_declaration& system, shard_position shard) {
+  if (is_coordination_shard(system, shard.shard)) return describe_shard(system, shard);
+  auto numbered = "shard " + std::to_string(shard.shard);
+  if (!microservice_of(system, shard)) return numbered;
+  return (has_several_shards(system, shard.shards) ? numbered + " of " : "") + describe_shard(system, shard);
 }
 
 std::string describe_unavailable(const system_declaration& system, shard_mask missing, shard_id total) {
-  auto names = (missing.count() == 1 ? "shard " : "shards ") + list_shards(missing);
-  auto count = missing.count();
-  if (!system.microservices.empty()) {
-    names.clear();
-    const auto each = shards_per_microservice(system, total);
-    for (shard_id shard = 0; shard < total; ++shard) {
-      if (!missing[shard]) continue;
-      const auto owner = microservice_of(system, {shard, total});
-      bool is_whole = owner && shard == 1 + *owner * each;
-      for (shard_id next = shard; is_whole && next < shard + each; ++next) is_whole = missing[next];
-      names.append(names.empty() ? "" : " and ");
-      names += is_whole ? "the microservice " + in_quotes(microservice_name(system, *owner)) : describe_shard(system, {shard, total});
-      if (!is_whole) continue;
-      shard += each - 1;
-      count -= each - 1;
-    }
+  if (system.microservices.empty())
+    return missing.count() == 1 ? "Shard " + list_shards(missing) + " is unavailable."
+                                : "Shards " + list_shards(missing) + " are unavailable.";
+  std::string names, last;
+  std::size_t count = 0;
+  for (shard_id shard = 0; shard < total; ++shard) {
+    auto name = describe_shard(system, {shard, total});
+    if (!missing[shard] || name == last) continue;
+    last = std::move(name);
+    names.append(count++ == 0 ? "" : " and ").append(last);
   }
   return capitalized(std::move(names)) + (count == 1 ? " is" : " are") + " unavailable.";
 }

@@ -69,8 +69,14 @@ inline bool fires_in(const system_declaration& system, const schedule_declaratio
   return shard_of_schedule(system, schedule, in.shards) == in.shard;
 }
 
-/// "shard 3", "the microservice 'drink'", "shard 3 of the microservice 'drink'" or "the coordination shard".
+/// Whether the operator has asked for shards. Otherwise they only carry the microservices, and reports leave their numbers out.
+inline bool has_several_shards(const system_declaration& system, shard_id total) noexcept {
+  return shards_per_microservice(system, total) > 1;
+}
+/// "the microservice 'drink'", "a spare microservice" or "the coordination shard". In a system that is not split: "shard 3".
 std::string describe_shard(const system_declaration& system, shard_position shard);
+/// For a command that takes shards one by one: also "shard 3 of the microservice 'drink'", if that has several.
+std::string describe_single_shard(const system_declaration& system, shard_position shard);
 /// "Shards 0, 3 are unavailable.", or "The microservice 'drink' is unavailable."
 std::string describe_unavailable(const system_declaration& system, shard_mask missing, shard_id total);
 

@@ -52,7 +52,14 @@ event_feed::event_feed(feed_settings settings, std::vector<system_source> system
     const auto shards = static_cast<std::uint32_t>(s.shards.size());
     for (std::uint32_t i = 0; i < shards; ++i) of_system.emplace_back(*s.shards[i], s.facade->system().catalog().contexts, i, shards);
   }
+  for (const auto& t : topics_.all())
+    if (t.is_merged()) merged_.try_emplace(key_of_merged(t), t, systems_[t.system]);
 }
+
+event_feed::merged_partition::merged_partition(const topic& t, const system_source& system)
+    : of(t),
+      source(system.shards, t.shards_of(0)),
+      index(source, t.declared->catalog().contexts, 0, 1, shard_index::default_stride, t.shards) {}
 
 void event_feed::mailbox::add(task work) {
   if (const lock_guard lock(mutex); !stops) tasks.push_back(std::move(work));
@@ -105,6 +112,38 @@ bool event_feed::is_down(std::size_t system, std::size_t shard) const {
   return others != nullptr && others->is_down();
 }
 
+bool event_feed::is_down(const topic& t, std::uint32_t partition) const {
+  const auto shards = t.shards_of(partition);
+  for (auto shard = shards.first; shard < shards.end(); ++shard)
+    if (is_down(t.system, shard)) return true;
+  return false;
+}
+
+// Without a history, this node has no copy yet. Reading another node's shard that has no leader would block all consumers.
+bool event_feed::is_readable(std::size_t system, std::size_t shard) const {
+  const auto& facade = systems_[system].facade->shard(shard);
+  return !facade.history().empty() && !is_down(system, shard) && (!facade.queries_wait({}) || facade.others()->has_leader());
+}
+
+bool event_feed::is_readable(const merged_partition& merged) const {
+  const auto shards = merged.of.shards_of(0);
+  for (auto shard = shards.first; shard < shards.end(); ++shard)
+    if (!is_readable(merged.of.system, shard)) return false;
+  return true;
+}
+
+// FROZEN: that of a merged partition is part of the keys of its checkpoints.
+std::string event_feed::history_of(const topic& t, std::uint32_t partition) const {
+  const auto shards = t.shards_of(partition);
+  std::string all;
+  for (auto shard = shards.first; shard < shards.end(); ++shard) {
+    const auto own = history_of_shard(t, shard);
+    if (own.empty()) return {};
+    all += own;
+  }
+  return shards.count == 1 ? all : std::to_string(placement_hash(std::string_view(all)));
+}
+
 void event_feed::start() {
   const auto subscribe = [this] {
     for (const auto& s : systems_) subscriptions_.push_back(s.facade->subscribe([to = mailbox_] { to->notify_of_events(); }));
@@ -152,6 +191,15 @@ bool event_feed::follow_histories() {
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
       has_changed = indexes_[s][shard].follow(systems_[s].facade->shard(shard).history()) || has_changed;
+  for (auto& [key, merged] : merged_) {
+    const auto history = history_of(merged.of, 0);
+    if (history.empty()) continue;
+    merged.source.follow(history);
+    if (merged.index.follow(history)) {
+      merged.is_loaded = false;
+      has_changed = true;
+    }
+  }
   is_indexed_ = is_indexed_ && !has_changed;
   return has_changed;
 }
@@ -165,14 +213,46 @@ void event_feed::count() {
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard) {
       const auto& facade = systems_[s].facade->shard(shard);
       auto& index = indexes_[s][shard];
-      if (facade.history().empty() || is_down(s, shard)) continue;  // this node has no copy yet
-      // Ask another node only for events that its leader has announced. A shard without a leader would block all consumers.
-      if (facade.queries_wait({}) && (!facade.others()->has_leader() || facade.next_offset() <= index.counted())) continue;
+      // Ask another node only for events that its leader has announced.
+      if (!is_readable(s, shard) || (facade.queries_wait({}) && facade.next_offset() <= index.counted())) continue;
       guarded([&] { is_whole = index.count() && is_whole; });
     }
+  for (auto& entry : merged_) guarded([&] { is_whole = count_merged(entry.second) && is_whole; });
   if (is_whole) return;
   count_at_ms_ = 0;
   mailbox_->notify_of_events();
+}
+
+// As far as the indexes of its shards have counted.
+std::uint64_t event_feed::events_to_merge(const merged_partition& merged) const {
+  const auto shards = merged.of.shards_of(0);
+  std::uint64_t events = 0;
+  for (auto shard = shards.first; shard < shards.end(); ++shard) events += indexes_[merged.of.system][shard].events_from({}, 0);
+  return events;
+}
+
+// An event gets its offset only when no shard can record an earlier one. For that, idle shards are asked to raise their watermarks.
+// Returns false if more can be counted at once.
+bool event_feed::count_merged(merged_partition& merged) {
+  const auto is_behind = [&] { return merged.index.events_from({}, 0) < events_to_merge(merged); };
+  if (!is_readable(merged) || (merged.is_loaded && !is_behind())) return true;
+  auto& facade = *systems_[merged.of.system].facade;
+  const auto& context = merged.of.context;
+  const auto horizon = facade.stream_end({.context = context}).from;
+  const auto shards = merged.of.shards_of(0);
+  std::vector<std::uint64_t> ends;
+  for (auto shard = shards.first; shard < shards.end(); ++shard) ends.push_back(facade.shard(shard).next_offset());
+  merged.source.extend(horizon, ends);
+  const bool is_whole = merged.index.count();
+  merged.is_loaded = true;
+  if (!is_whole || !is_behind() || merged.raises_watermarks->exchange(true)) return is_whole;
+  query_scope stream{.is_stream = true};
+  if (context) stream.collection = collection_ref{false, *context};
+  facade.await_linearizable_of(stream, [to = mailbox_, raises = merged.raises_watermarks](const std::optional<rejection>& refused) {
+    *raises = false;
+    if (!refused) to->notify_of_events();  // otherwise the next leader, or the next reader, asks for a count
+  });
+  return true;
 }
 
 void event_feed::tick(std::int64_t at_ms) {
@@ -231,8 +311,15 @@ void event_feed::await_counted(std::function<void(bool)> done) {
   for (std::size_t s = 0; s < systems_.size(); ++s)
     for (std::size_t shard = 0; shard < indexes_[s].size(); ++shard)
       if (!is_down(s, shard)) goals.emplace_back(&indexes_[s][shard], systems_[s].facade->shard(shard).next_offset());
-  const auto is_reached = [this, goals] {
-    const bool all = std::all_of(goals.begin(), goals.end(), [](const auto& g) { return g.first->counted() >= g.second; });
+  // The goal of a merged partition is a number of events, which is known once its shards are counted.
+  const auto is_merged = [this, events = std::make_shared<std::map<merged_key, std::uint64_t>>()](const auto& entry) {
+    const auto& merged = entry.second;
+    if (is_down(merged.of, 0)) return true;
+    return merged.is_loaded && merged.index.events_from({}, 0) >= events->try_emplace(entry.first, events_to_merge(merged)).first->second;
+  };
+  const auto is_reached = [this, goals, is_merged] {
+    const bool all = std::all_of(goals.begin(), goals.end(), [](const auto& g) { return g.first->counted() >= g.second; }) &&
+                     std::all_of(merged_.begin(), merged_.end(), is_merged);
     is_indexed_ = is_indexed_ || all;
     return all;
   };

@@ -6,19 +6,24 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <thread>
+#include <tuple>
 #include <vector>
 
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/metrics.hpp"
 #include "core/feed/group.hpp"
+#include "core/feed/merged_source.hpp"
 #include "core/feed/settings.hpp"
 #include "core/feed/topics.hpp"
 #include "core/ports/system_facade.hpp"
@@ -87,7 +92,9 @@ class event_feed {
   void stop();
 
   coordinator& groups() noexcept { return groups_; }
-  shard_index& index_of(const topic& t, std::uint32_t partition) { return indexes_[t.system][t.shard_of(partition)]; }
+  shard_index& index_of(const topic& t, std::uint32_t partition) {
+    return t.is_merged() ? merged_.at(key_of_merged(t)).index : indexes_[t.system][t.shard_of(partition)];
+  }
   std::uint64_t end_of(const topic& t, std::uint32_t partition) { return index_of(t, partition).end_of(t.select(partition)); }
   /// As of shard_index.
   std::uint64_t events_from(const topic& t, std::uint32_t partition, std::uint64_t offset) {
@@ -96,12 +103,12 @@ class event_feed {
   bool is_beyond(const topic& t, std::uint32_t partition, std::uint64_t offset) {
     return index_of(t, partition).is_beyond(t.select(partition), offset);
   }
-  /// Of the partition's shard, which may have been recovered alone. Thread-safe.
-  std::string_view history_of(const topic& t, std::uint32_t partition) const {
-    return systems_[t.system].facade->shard(t.shard_of(partition)).history();
-  }
-  /// Whether the partition belongs to a microservice that is down. It cannot be read then, and end_of() may be behind.
-  bool is_down(const topic& t, std::uint32_t partition) const { return is_down(t.system, t.shard_of(partition)); }
+  /// Of the partition's shard, which may have been recovered alone. That of a merged partition changes with that of any of its shards.
+  /// Empty if it is not known yet. Thread-safe.
+  std::string history_of(const topic& t, std::uint32_t partition) const;
+  std::string_view history_of_shard(const topic& t, shard_id shard) const { return systems_[t.system].facade->shard(shard).history(); }
+  /// Whether the partition has events of a microservice that is down. It cannot be read then, and end_of() may be behind.
+  bool is_down(const topic& t, std::uint32_t partition) const;
   /// Events of the topic that the group has not committed. Nothing: it does not read the topic.
   std::optional<std::uint64_t> lag_of(const consumer_group& g, const topic& t);
   /// Whether the indexes have caught up since the last recovery of a shard. Until then end_of() may be far behind.
@@ -134,7 +141,24 @@ class event_feed {
     std::vector<task> tasks;
     bool counts, ends_waits;
   };
+  // The single partition of the topics that merge the same shards.
+  struct merged_partition {
+    merged_partition(const topic& t, const system_source& system);
+
+    const topic& of;  // one of those topics
+    merged_source source;
+    shard_index index;
+    bool is_loaded = false;  // the index has counted once in this history
+    const std::shared_ptr<std::atomic<bool>> raises_watermarks = std::make_shared<std::atomic<bool>>(false);
+  };
+  using merged_key = std::tuple<std::size_t, shard_id, shard_id>;  // the system, its first shard, and the number of shards
+  static merged_key key_of_merged(const topic& t) noexcept { return {t.system, t.shards_of(0).first, t.shards_of(0).count}; }
+
   bool is_down(std::size_t system, std::size_t shard) const;
+  bool is_readable(std::size_t system, std::size_t shard) const;
+  bool is_readable(const merged_partition& merged) const;
+  std::uint64_t events_to_merge(const merged_partition& merged) const;
+  bool count_merged(merged_partition& merged);
   void start();
   void run(turn next);
   std::optional<turn> next_turn();
@@ -155,6 +179,7 @@ class event_feed {
   const std::shared_ptr<mailbox> mailbox_ = std::make_shared<mailbox>();
   coordinator groups_;
   std::vector<std::vector<shard_index>> indexes_;  // by system and shard
+  std::map<merged_key, merged_partition> merged_;
   std::list<waiter> waiters_;
   pace pace_{settings_, process::available_cores()};
   bool is_indexed_ = false;

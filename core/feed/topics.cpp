@@ -70,12 +70,13 @@ const topic* topic_list::find(std::string_view name) const noexcept {
 }
 
 shard_index::shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards,
-                         std::uint32_t stride)
+                         std::uint32_t stride, std::uint32_t spacing)
     : source_(source),
       contexts_(std::move(contexts)),
       shard_(shard),
       shards_(shards),
       stride_(stride),
+      spacing_(spacing),
       head_{1, 0, std::vector<std::uint64_t>(contexts_.size() * buckets)},
       checkpoints_{head_} {}
 
@@ -132,7 +133,7 @@ bool shard_index::follow(std::string_view history) {
 
 void shard_index::pass(checkpoint& at, const record_head& r) const {
   if (r.events > 0) at.counts.at(std::size_t{r.context} * buckets + bucket_of(r.id, shards_)) += r.events;
-  at.sequence = r.sequence + std::max(r.events, 1U);
+  at.sequence = r.sequence + (spacing_ == 1 ? std::max(r.events, 1U) : 1);
   at.newest_ms = std::max(at.newest_ms, r.at.ms);
 }
 
@@ -304,9 +305,10 @@ bool shard_index::deliver(const record_head& r, std::uint64_t rank, ranked_read&
     auto decoded = source_.decode(encoded);
     if (rank + i < to.next) continue;
     to.read.next = offset_at(to.read.of, to.next++);
-    if (!to.read.take({to.read.next++,
-                       {position(r.sequence + i), r.context, r.id, r.at, r.trace, std::move(decoded), r.principal},
-                       position(r.causation)}))
+    if (!to.read.take(
+            {to.read.next++,
+             {position(r.sequence + std::uint64_t{i} * spacing_), r.context, r.id, r.at, r.trace, std::move(decoded), r.principal},
+             position(r.causation)}))
       return false;
   }
   return true;

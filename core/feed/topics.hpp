@@ -35,12 +35,19 @@ struct topic {
   const system_declaration* declared = nullptr;
   std::optional<std::uint16_t> context;
   std::uint32_t shards = 1;
-  std::uint32_t parts = default_parts;  ///< partitions in each shard
+  std::uint32_t parts = default_parts;  ///< partitions in each shard; 1: one partition for all shards
 
   bool is_alias() const noexcept { return key.find('=') != std::string::npos; }
-  std::uint32_t partitions() const noexcept { return shards * parts; }
+  std::uint32_t partitions() const noexcept { return count_partitions(parts, shards); }
+  bool is_merged() const noexcept { return parts == 1 && shards > 1; }
   bool has(std::int64_t partition) const noexcept { return partition >= 0 && partition < partitions(); }
-  std::uint32_t shard_of(std::uint32_t partition) const noexcept { return partition / parts; }
+  /// The shards that have the events of a partition.
+  shard_range shards_of(std::uint32_t partition) const noexcept {
+    if (!is_merged()) return {partition / parts, 1};
+    return context ? declared->contexts[*context].microservice.shards(shards) : shard_range{0, shards};
+  }
+  /// The shard whose leader serves the partition.
+  std::uint32_t shard_of(std::uint32_t partition) const noexcept { return shards_of(partition).first; }
   selection select(std::uint32_t partition) const noexcept { return {context, partition % parts, parts}; }
 };
 
@@ -88,8 +95,12 @@ struct partition_read {
 /// Not thread-safe. Exceptions from the source propagate, and leave the index consistent.
 class shard_index {
  public:
-  /// `stride`: records between two stored checkpoints.
-  shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards, std::uint32_t stride = 8192);
+  static constexpr std::uint32_t default_stride = 8192;
+
+  /// `stride`: records between two stored checkpoints. `spacing`: between the sequences of two events of one record. If it is above 1, as
+  /// in a merged_source, the next record may begin between them.
+  shard_index(feed_source& source, std::vector<stored_id> contexts, std::uint32_t shard, std::uint32_t shards,
+              std::uint32_t stride = default_stride, std::uint32_t spacing = 1);
 
   /// Forgets all counts if they are of another history of the shard, and returns true then.
   bool follow(std::string_view history);
@@ -149,7 +160,7 @@ class shard_index {
 
   feed_source& source_;
   const std::vector<stored_id> contexts_;  // by index
-  const std::uint32_t shard_, shards_, stride_;
+  const std::uint32_t shard_, shards_, stride_, spacing_;
   std::string history_;
   checkpoint head_;
   std::vector<counted_jump> jumps_;  // up to head_

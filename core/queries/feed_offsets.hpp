@@ -10,7 +10,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include <crema/placement.hpp>
 #include "core/encoding/codec.hpp"
 
 namespace crema::feed {
@@ -22,6 +24,8 @@ constexpr std::uint32_t bucket_of(std::uint64_t id, std::uint32_t shards) noexce
 }
 /// Partitions of a topic in each shard, unless it is an alias that names another number.
 inline constexpr std::uint32_t default_parts = 8;
+/// The partitions of a topic with these `parts`. With one part, the events of all shards are merged into a single partition.
+constexpr std::uint32_t count_partitions(std::uint32_t parts, std::uint32_t shards) noexcept { return parts == 1 ? 1 : parts * shards; }
 
 /// After a recovery, the offsets in all partitions of the shard continue above those of any lost event. So an offset never names two
 /// events, and a reader that has read lost ones continues with the first new one, wherever it keeps its position.
@@ -46,6 +50,15 @@ struct offset_jump {
     return {in.varint(), in.varint()};
   }
 };
+/// Adds the jump of one shard to those of a merged partition, whose sequences are offsets in /events. They stay ordered by sequence and by
+/// offset: a later recovery that goes further back replaces an earlier one.
+inline void add_merged_jump(std::vector<offset_jump>& to, offset_jump jump, shard_position in) {
+  jump.sequence = jump.sequence * in.shards + in.shard;
+  const auto replaces = [](const offset_jump& a, const offset_jump& b) { return a.sequence <= b.sequence && a.offset >= b.offset; };
+  if (std::ranges::any_of(to, [&](const offset_jump& known) { return replaces(known, jump); })) return;
+  std::erase_if(to, [&](const offset_jump& known) { return replaces(jump, known); });
+  to.insert(std::ranges::upper_bound(to, jump.sequence, {}, &offset_jump::sequence), jump);
+}
 /// Of the shard's notes that have them, in order.
 inline constexpr const char* offset_jumps_prefix = "jumps/";
 

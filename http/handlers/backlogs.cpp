@@ -3,6 +3,7 @@
 #include <set>
 
 #include "core/messages/completion.hpp"
+#include "core/reports/lists.hpp"
 #include "http/handlers/handlers.hpp"
 
 namespace crema::http {
@@ -24,17 +25,16 @@ std::string read_entry_ids(std::string_view text, std::set<entry_id>& ids) {
 }
 
 json backlog_document(const backlog_outcome& outcome, bool is_dry_run) {
-  json entries = json::array();
+  reports::backlog_change report{is_dry_run, outcome.done, outcome.skipped, outcome.unknown, outcome.more};
   for (const auto& e : outcome.entries) {
     const auto is = completion_of(e.refused);
-    auto& j = entries.emplace_back(json{{"id", e.id.text()}, {"outcome", is == completion::not_done ? "skipped" : name_of(is)}});
+    auto& j = report.entries.emplace_back(json{{"id", e.id.text()}, {"outcome", is == completion::not_done ? "skipped" : name_of(is)}});
     if (!e.message.empty()) j["message"] = e.message;
     if (!e.from.empty()) j["from"] = e.from;
     if (!e.to.empty()) j["to"] = e.to;
     if (e.refused) j["reason"] = e.refused->detail;
   }
-  return {{"dryRun", is_dry_run}, {"done", outcome.done},          {"skipped", outcome.skipped},   {"unknown", outcome.unknown},
-          {"more", outcome.more}, {"entries", std::move(entries)}, {"failedShards", json::array()}};
+  return reports::write(report);
 }
 
 }  // namespace

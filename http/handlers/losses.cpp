@@ -31,14 +31,15 @@ std::optional<problem> read_settlement(const json& body, settlement_request& wan
   return std::nullopt;
 }
 
-result<json> answers_to_step(const shard_answers& answers) {
+result<json> answers_to_step(const system_declaration& system, const shard_answers& answers) {
   auto all = json::array();
   for (const auto& a : answers) {
     const auto [outcome, detail] = result_of_shard(a);
     if (a && a->status == 409) return rejection::conflict(detail);
     if (outcome != completion::done)
       return rejection{outcome == completion::unknown ? rejection_kind::outcome_unknown : rejection_kind::stopped,
-                       "Every shard must take part. Shard " + std::to_string(all.size()) + ": " + detail,
+                       "The whole system must take part. " +
+                           about_shard(system, {static_cast<shard_id>(all.size()), static_cast<shard_id>(answers.size())}, detail),
                        {},
                        1000};
     all.push_back(json_or_discarded(a->body));
@@ -71,7 +72,8 @@ action settle_losses(const site& s, const call_ptr& c) {
   const auto by = principal_of(*c);
   wanted.by = by.is_known() ? by.text() : "operator";
   const settlement_step_runner in_all_shards = [&s, target = std::string(c->r.target)](const json& step, const settlement_handler& done) {
-    ask_all_leaders(s, {"POST", target, dump_json(step), {}}, [done](const shard_answers& answers) { done(answers_to_step(answers)); });
+    ask_all_leaders(s, {"POST", target, dump_json(step), {}},
+                    [&s, done](const shard_answers& answers) { done(answers_to_step(s.facade.system(), answers)); });
   };
   return operation_plan{[wanted, in_all_shards](const std::function<void(make_response)>& done) {
     settle_open_items(wanted, in_all_shards, responding_by(done));

@@ -1,58 +1,214 @@
 #include "http/handlers/merged_reports.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cstdint>
-#include <nlohmann/json.hpp>
-#include <string_view>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "core/declaration/microservices.hpp"
+#include "core/queries/settlement.hpp"
+#include "core/reports/books.hpp"
+#include "core/reports/circuit_breakers.hpp"
+#include "core/reports/context.hpp"
+#include "core/reports/lists.hpp"
+#include "core/reports/supervision_tree.hpp"
 
 namespace crema::http {
 
 namespace {
 
-// Per-shard limits, which must not be summed.
-constexpr std::array<std::string_view, 5> names_of_limits{"limits", "pendingSeconds", "intensity", "periodMs", "backoffMs"};
+using nlohmann::json;
 
-// Of contexts, services and supervisors, of circuits, books and builds. 0: all is well, or it is no state.
-int severity_of(const nlohmann::json& state) {
-  if (state == "unavailable") return 3;
-  if (state == "stopped" || state == "OPEN" || state == "paused" || state == "broken" || state == "failed") return 2;
-  return state == "starting" || state == "restarting" || state == "HALF_OPEN" || state == "pending" ? 1 : 0;
+template <class Report, class Rule = reports::by_fields>
+Report merged_parts(const shard_reports& all, Rule rule = {}) {
+  std::optional<Report> merged;
+  for (const auto& part : all.parts)
+    if (!part.is_null()) merged ? rule(*merged, reports::read<Report>(part)) : void(merged = reports::read<Report>(part));
+  return std::move(merged).value_or(Report());
 }
 
-bool have_same_name(const nlohmann::json& a, const nlohmann::json& b) {
-  return a.contains("name") && b.contains("name") && a["name"] == b["name"];
+shard_id count_parts(const shard_reports& all) { return static_cast<shard_id>(all.parts.size()); }
+
+shard_mask mask_of(shard_range shards) {
+  shard_mask mask;
+  for (auto shard = shards.first; shard < shards.end(); ++shard) mask.set(shard);
+  return mask;
 }
+
+// The shards of the microservice that runs this context. None if the system is not split, or if every microservice runs it, as it does an
+// external service.
+shard_mask own_shards_of(const shard_reports& all, std::string_view context) {
+  const auto* const c = all.system.find_context(context);
+  return c == nullptr || c->microservice.count == 1 ? shard_mask() : mask_of(c->microservice.shards(count_parts(all)));
+}
+
+// Other microservices report what they have for a context, but only its own microservice knows whether it runs.
+bool is_context_unavailable(const shard_reports& all, std::string_view context) {
+  return (own_shards_of(all, context) & all.missing).any();
+}
+
+// ISO texts sort as their times do.
+void sort_oldest_first(reports::rows& listed) {
+  std::ranges::stable_sort(listed, {}, [](const json& row) { return row.value("since", ""); });
+}
+
+void sort_problems_first(reports::rows& listed) {
+  std::ranges::stable_sort(listed, {}, [](const json& row) {
+    const auto state = row.value("state", "");
+    return std::ranges::find(reports::waiting_states, std::string_view(state));
+  });
+}
+
+json merge_circuit_breakers(const shard_reports& all) {
+  auto merged = merged_parts<reports::circuit_breakers>(all);
+  for (auto& [context, breaker] : merged.by_context) {
+    if (!is_context_unavailable(all, context)) continue;
+    breaker.state = "OPEN";
+    if (!breaker.unreachable)
+      breaker.unreachable = describe_unavailable(all.system, own_shards_of(all, context) & all.missing, count_parts(all));
+  }
+  return reports::write(merged);
+}
+
+// The shards that one node of a microservice leads share its slots, but each has reported them.
+void count_slots_by_node(const shard_reports& all, reports::supervision_tree& context) {
+  const auto answered = own_shards_of(all, context.name) & ~all.missing;
+  if (answered.count() < 2 || !context.children) return;
+  std::set<std::string_view> nodes;
+  for (shard_id shard = 0; shard < count_parts(all); ++shard)
+    if (answered[shard]) nodes.insert(all.leaders.at(shard));
+  for (auto& child : *context.children)
+    if (child.name == "bulkhead" && child.slots)
+      child.slots->concurrent_max = child.slots->concurrent_max / static_cast<std::int64_t>(answered.count()) * std::ssize(nodes);
+}
+
+json merge_supervisors(const shard_reports& all) {
+  auto root = merged_parts<reports::supervision_tree>(all);
+  if (!root.children) return reports::write(root);
+  std::ranges::sort(*root.children, {}, &reports::supervision_tree::name);
+  for (auto& child : *root.children) {
+    count_slots_by_node(all, child);
+    if (!is_context_unavailable(all, child.name)) continue;
+    child.state = "unavailable";
+    child.running.reset();
+  }
+  return reports::write(root);
+}
+
+json merge_contexts(const shard_reports& all) {
+  auto merged = merged_parts<std::vector<reports::context>>(all, reports::by_name());
+  for (auto& context : merged)
+    if (is_context_unavailable(all, context.name)) context.state = "unavailable";
+  return reports::write(merged);
+}
+
+json merge_actors(const shard_reports& all) {
+  auto merged = merged_parts<reports::active_actors>(all);
+  std::ranges::stable_sort(merged.actors, std::greater(), [](const json& actor) { return actor.value("oldestAgeMs", std::int64_t{0}); });
+  return reports::write(merged);
+}
+
+json merge_books(const shard_reports& all) {
+  auto merged = merged_parts<reports::books>(all);
+  for (auto& book : merged.all) sort_oldest_first(book.differences);
+  return reports::write(merged);
+}
+
+json merge_holds(const shard_reports& all) {
+  auto merged = merged_parts<reports::holds>(all);
+  sort_oldest_first(merged.listed);
+  return reports::write(merged);
+}
+
+template <class Report>
+json merge_backlog(const shard_reports& all) {
+  auto merged = merged_parts<Report>(all);
+  sort_problems_first(merged.listed);
+  return reports::write(merged);
+}
+
+json merge_dead_letters(const shard_reports& all) {
+  const bool names_shard = has_several_shards(all.system, count_parts(all));
+  auto merged = json::array();
+  for (shard_id shard = 0; shard < count_parts(all); ++shard)
+    for (const auto& letter : all.parts[shard]) {
+      merged.push_back(letter);
+      if (names_shard) merged.back()["shard"] = shard;
+    }
+  return merged;
+}
+
+// One shard fires each schedule, and only that shard lists it.
+json merge_schedules(const shard_reports& all) { return reports::write(merged_parts<reports::rows>(all, reports::appended)); }
+
+json merge_losses(const shard_reports& all) {
+  auto merged = reports::write(merged_parts<reports::losses>(all));
+  join_open_items(merged);
+  return merged;
+}
+
+json merge_import(const shard_reports& all) { return reports::write(merged_parts<reports::imported_lines>(all)); }
 
 }  // namespace
 
-void merge_reports(nlohmann::json& into, const nlohmann::json& other) {
-  if (into.is_object() && other.is_object()) {
-    for (const auto& [key, value] : other.items()) {
-      if (key == "oldestAgeMs")
-        into[key] = std::max(into[key], value);  // null is less than any number
-      else if (!into.contains(key) || std::ranges::count(names_of_limits, key) == 0)
-        merge_reports(into[key], value);
+report_merger merger_of(std::string_view path) {
+  constexpr std::pair<std::string_view, report_merger> mergers[] = {{"/actuator/circuitbreakers", merge_circuit_breakers},
+                                                                    {"/actuator/supervisors", merge_supervisors},
+                                                                    {"/actuator/contexts", merge_contexts},
+                                                                    {"/actuator/actors", merge_actors},
+                                                                    {"/actuator/books", merge_books},
+                                                                    {"/actuator/holds", merge_holds},
+                                                                    {"/actuator/outbox", merge_backlog<reports::outbox>},
+                                                                    {"/actuator/calls", merge_backlog<reports::calls>},
+                                                                    {"/actuator/deadletters", merge_dead_letters},
+                                                                    {"/actuator/schedules", merge_schedules},
+                                                                    {"/actuator/losses", merge_losses},
+                                                                    {"/actuator/imports/{name}", merge_import}};
+  for (const auto& [known, merger] : mergers)
+    if (known == path) return merger;
+  return nullptr;
+}
+
+json merge_backlog_changes(const shard_reports& all, std::vector<json> failed) {
+  auto merged = merged_parts<reports::backlog_change>(all);
+  merged.failed_shards = std::move(failed);
+  return reports::write(merged);
+}
+
+json merge_faults(const shard_reports& all) {
+  auto merged = json::array();
+  const auto add = [&](shard_id shard, const json& fault) {
+    const bool is_shared = fault.at("id").get<std::uint64_t>() >= first_shared_fault_id;
+    const auto same = std::find_if(merged.begin(), merged.end(), [&](const json& f) { return is_shared && f.at("id") == fault.at("id"); });
+    if (same == merged.end()) {
+      merged.push_back(fault);
+      if (!is_shared && all.parts.size() > 1) merged.back()["shard"] = shard;
+      return;
     }
-    if (const auto actors = into.find("actors"); actors != into.end())
-      std::stable_sort(actors->begin(), actors->end(),
-                       [](const auto& a, const auto& b) { return b.at("oldestAgeMs") < a.at("oldestAgeMs"); });
-  } else if (into.is_array() && other.is_array()) {
-    for (const auto& item : other) {
-      const auto same = !item.contains("name")
-                            ? into.end()
-                            : std::find_if(into.begin(), into.end(), [&](const auto& own) { return have_same_name(own, item); });
-      same == into.end() ? into.push_back(item) : merge_reports(*same, item);
-    }
-  } else if (into.is_number_float() && other.is_number()) {
-    into = into.get<double>() + other.get<double>();
-  } else if (into.is_number() && other.is_number()) {
-    into = into.get<std::int64_t>() + other.get<std::int64_t>();
-  } else if (into.is_boolean() && other.is_boolean()) {  // "running": it is so if it is so in all
-    into = into.get<bool>() && other.get<bool>();
-  } else if (into.is_null() || severity_of(other) > severity_of(into)) {
-    into = other;
+    (*same)["fired"] = same->at("fired").get<std::uint64_t>() + fault.at("fired").get<std::uint64_t>();
+    if (fault.at("state") == "on") (*same)["state"] = "on";
+  };
+  for (shard_id shard = 0; shard < count_parts(all); ++shard) {
+    const auto& part = all.parts[shard];
+    if (part.is_object())
+      add(shard, part);
+    else
+      for (const auto& fault : part) add(shard, fault);
   }
+  return merged;
+}
+
+// A fault of a route fires at the receiver. A view that is derived from one source is projected in the shards of that source.
+shard_mask shards_of_fault_target(const system_declaration& system, std::string_view target, shard_id total) {
+  constexpr std::string_view arrow = "->";
+  if (const auto at = target.find(arrow); at != std::string_view::npos) target.remove_prefix(at + arrow.size());
+  const auto* const context = system.find_context(target.substr(0, target.find('/')));
+  if (context == nullptr) return mask_of({0, total});
+  auto shards = mask_of(context->microservice.shards(total));
+  for (const auto& view : system.views)
+    if (view.context == context->index && target.ends_with("/projector")) shards |= mask_of(view.microservice.shards(total));
+  return shards;
 }
 
 }  // namespace crema::http

@@ -4,14 +4,15 @@
 #include <array>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <stdexcept>
 #include <utility>
 
 #include "core/base/process/mutex.hpp"
 #include "core/base/process/process.hpp"
 #include "core/base/telemetry/log.hpp"
+#include "core/declaration/microservices.hpp"
 #include "core/encoding/json.hpp"
 #include "core/queries/entry_id.hpp"
-#include "core/queries/settlement.hpp"
 #include "http/handlers/gathered_spans.hpp"
 #include "http/handlers/handlers.hpp"
 #include "http/handlers/merged_reports.hpp"
@@ -41,13 +42,6 @@ method method_named(std::string_view name) {
   return method::other;
 }
 
-// For the lists of faults and dead letters.
-void name_shard(json& document, std::size_t shard) {
-  if (!document.is_array()) return;
-  for (auto& item : document)
-    if (item.contains("id")) item["shard"] = shard;
-}
-
 shard_mask missing_in(const shard_answers& answers) {
   shard_mask missing;
   for (std::size_t shard = 0; shard < answers.size(); ++shard) missing[shard] = !answers[shard] || answers[shard]->status == 503;
@@ -59,49 +53,94 @@ response naming_missing(response answer, shard_mask missing) {
   return answer;
 }
 
-// A report leaves out the shards that do not answer. `all`: what this node adds to it. `complete` gets the merged report.
-response add_up(const shard_answers& answers, const request& now, json all = {}, void (*complete)(json&) = nullptr) {
+shard_id count_shards(const system_facade& facade) { return static_cast<shard_id>(std::max<std::size_t>(facade.shards().size(), 1)); }
+
+const shard_mask every_shard = shard_mask().set();
+
+// The answer of a shard that is not among those `wanted` has the status 0.
+void ask_leaders(const site& s, shard_mask wanted, const node_request& asked, const std::function<void(const shard_answers&)>& done) {
+  struct gathering {
+    explicit gathering(std::size_t shards) : answers(shards, node_response()), open(shards) {}
+    crema::mutex mutex;
+    shard_answers answers GUARDED_BY(mutex);
+    std::size_t open GUARDED_BY(mutex);
+  };
+  const auto all = std::make_shared<gathering>(count_shards(s.facade));
+  for (std::size_t shard = 0; shard < count_shards(s.facade); ++shard) {
+    const auto take = [all, shard, done](result<node_response> a) {
+      unique_lock lock(all->mutex);
+      all->answers[shard] = std::move(a);
+      if (--all->open > 0) return;
+      const auto answers = std::move(all->answers);
+      lock.unlock();
+      done(answers);
+    };
+    wanted[shard] ? ask_leader_of_shard(s, shard, asked, take) : take(node_response());
+  }
+}
+
+shard_reports reports_in(const site& s, const shard_answers& answers) {
+  const auto& system = s.facade.system();
+  shard_reports all{system, std::vector<json>(answers.size()), missing_in(answers)};
+  for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+    const auto& a = answers[shard];
+    if (auto part = a && a->status / 100 == 2 ? json_or_discarded(a->body) : json(); part.is_structured())
+      all.parts[shard] = std::move(part);
+  }
+  if (system.microservices.empty() || !has_several_shards(system, count_shards(s.facade))) return all;
+  all.leaders.resize(answers.size());
+  if (const auto cluster = s.facade.cluster_status(); !cluster.is_null())
+    for (std::size_t shard = 0; shard < answers.size(); ++shard) all.leaders[shard] = cluster.at("shards").at(shard).value("leader", "");
+  return all;
+}
+
+// The response if the answers cannot be merged: a shard has refused, or has answered without a body. A report leaves out the shards that
+// do not answer, unless nothing would remain. `has_own_part`: this node adds something to the report.
+std::optional<response> unmerged_response(const site& s, const shard_answers& answers, const request& now, bool has_own_part = false) {
   // An earlier attempt may have removed it from only some shards, and a node can lead only those of which it has a replica.
   const bool may_be_absent = now.verb == method::remove || now.path().ends_with("/lead");
-  shard_mask unaffected;
-  for (std::size_t shard = 0; shard < answers.size(); ++shard)
-    unaffected[shard] = may_be_absent && answers[shard] && answers[shard]->status == 404;
-  if (unaffected.count() == answers.size()) unaffected.reset();
-  if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(answers, unaffected)) return render(*partial, now);
+  shard_mask unaffected, absent;
+  for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+    unaffected[shard] = answers[shard] && answers[shard]->status == 0;
+    absent[shard] = may_be_absent && answers[shard] && answers[shard]->status == 404;
+  }
+  if ((unaffected | absent).count() < answers.size()) unaffected |= absent;
+  if (const auto partial = is_reading(now.verb) ? std::nullopt : partial_change(s.facade.system(), answers, unaffected))
+    return render(*partial, now);
   const auto missing = missing_in(answers);
-  const bool can_leave_out = is_reading(now.verb) && (missing.count() < answers.size() || !all.empty());
+  const bool can_leave_out = is_reading(now.verb) && (missing.count() < answers.size() || has_own_part);
   for (std::size_t shard = 0; shard < answers.size(); ++shard) {
     if (unaffected[shard] || (missing[shard] && can_leave_out)) continue;
     if (!answers[shard]) return render(answers[shard].why(), now);
-    const auto& a = *answers[shard];
-    if (a.status == 204 || a.status >= 300) return as_it_came(a);
-    auto document = json_or_discarded(a.body);
-    if (answers.size() > 1) name_shard(document, shard);
-    all.is_null() ? void(all = document) : merge_reports(all, document);
+    if (const auto& a = *answers[shard]; a.status == 204 || a.status >= 300) return as_it_came(a);
   }
-  if (complete != nullptr) complete(all);
-  return naming_missing(json_document(all), missing);
+  return std::nullopt;
 }
 
-std::size_t count_shards(const system_facade& facade) { return std::max<std::size_t>(facade.shards().size(), 1); }
+using answers_combiner = std::function<response(const shard_answers&, const request&)>;
 
-// Asks the leader of each shard, and has `combine` make one response.
-operation_plan ask_each_shard(const site& s, node_request asked, std::function<response(const shard_answers&, const request&)> combine) {
-  return {[&s, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
-    ask_all_leaders(s, asked, [done, combine](const shard_answers& answers) {
-      done([answers, combine](const request& now) { return combine(answers, now); });
-    });
+std::function<void(const shard_answers&)> combining_for(std::function<void(make_response)> done, answers_combiner combine) {
+  return [done = std::move(done), combine = std::move(combine)](const shard_answers& answers) {
+    done([answers, combine](const request& now) { return combine(answers, now); });
+  };
+}
+
+// Asks the leader of each shard that is `wanted`, and has `combine` make one response.
+operation_plan ask_shards(const site& s, shard_mask wanted, node_request asked, answers_combiner combine) {
+  return {[&s, wanted, asked = std::move(asked), combine = std::move(combine)](const std::function<void(make_response)>& done) {
+    ask_leaders(s, wanted, asked, combining_for(done, combine));
   }};
 }
 
-operation_plan add_up_shards(const site& s, const request& r, json own = {}) {
-  return ask_each_shard(s, asked_by(r, base_url(r, {})),
-                        [own = std::move(own)](const shard_answers& answers, const request& now) { return add_up(answers, now, own); });
-}
-
-operation_plan list_losses_of_shards(const site& s, const request& r) {
-  return ask_each_shard(s, asked_by(r, {}),
-                        [](const shard_answers& answers, const request& now) { return add_up(answers, now, {}, join_open_items); });
+// Every shard gives the same answer to a change, such as the stop of a context.
+action ask_and_merge(const site& s, const request& r, const fixed_path& path) {
+  const auto merge = is_reading(r.verb) ? merger_of(path.path) : nullptr;
+  if (merge == nullptr && is_reading(r.verb)) throw std::logic_error("the report " + std::string(path.path) + " has no merger");
+  return ask_shards(s, every_shard, asked_by(r, base_url(r, {})), [&s, merge](const shard_answers& answers, const request& now) {
+    if (auto unmerged = unmerged_response(s, answers, now)) return std::move(*unmerged);
+    if (merge == nullptr) return as_it_came(*answers.front());
+    return naming_missing(json_document(merge(reports_in(s, answers))), missing_in(answers));
+  });
 }
 
 // If only some shards fail, the response must still name what the others have changed.
@@ -111,18 +150,19 @@ action change_backlog_in_shards(const site& s, const call& c) {
   shard_mask concerned;
   for (const auto& id : wanted.filter.ids) concerned.set(id.offset % s.shards.size());
   if (concerned.none()) concerned.set();
-  return ask_each_shard(s, asked_by(c.r, {}), [concerned](const shard_answers& answers, const request& now) {
-    json all, failed = json::array();
-    for (std::size_t shard = 0; shard < answers.size(); ++shard) {
+  return ask_shards(s, every_shard, asked_by(c.r, {}), [&s, concerned](const shard_answers& answers, const request& now) {
+    std::vector<json> failed;
+    bool is_any_done = false;
+    for (shard_id shard = 0; shard < answers.size(); ++shard) {
       const auto [outcome, detail] = result_of_shard(answers[shard]);
-      if (outcome == completion::done)
-        merge_reports(all, json_or_discarded(answers[shard]->body));
-      else if (concerned[shard])
-        failed.push_back({{"shard", shard}, {"outcome", outcome == completion::not_done ? "skipped" : "unknown"}, {"reason", detail}});
+      is_any_done = is_any_done || outcome == completion::done;
+      if (outcome == completion::done || !concerned[shard]) continue;
+      failed.push_back(json{{"shard", shard},
+                            {"outcome", outcome == completion::not_done ? "skipped" : "unknown"},
+                            {"reason", about_shard(s.facade.system(), {shard, count_shards(s.facade)}, detail)}});
     }
-    if (all.is_null()) return add_up(answers, now);
-    all["failedShards"] = std::move(failed);
-    return json_document(all);
+    if (auto unmerged = is_any_done ? std::nullopt : unmerged_response(s, answers, now)) return std::move(*unmerged);
+    return json_document(merge_backlog_changes(reports_in(s, answers), std::move(failed)));
   });
 }
 
@@ -132,19 +172,43 @@ response show_fault(const site& s, const request& r, const result<json>& fault) 
   return json_response(201, dump_json(*fault)).header("Location", s.base(r) + "/actuator/faults/" + dump_json(fault->at("id")));
 }
 
+shard_mask shards_of_fault(const site& s, const json& fault) {
+  const auto target = fault.value("target", json());
+  return shards_of_fault_target(s.facade.system(), target.is_string() ? target.get<std::string>() : "", count_shards(s.facade));
+}
+
 // One fault, as the shards that have it show it together.
-operation_plan ask_for_fault(const site& s, node_request asked) {
-  return ask_each_shard(s, std::move(asked), [&s](const shard_answers& answers, const request& now) {
-    json fault;
-    std::uint64_t fired = 0;
-    for (const auto& a : answers) {
-      const auto part = a && a->status < 300 ? json_or_discarded(a->body) : json();
-      if (!part.is_object()) continue;
-      if (fault.is_null() || part.at("state") == "on") fault = part;
-      fault["fired"] = fired += part.at("fired").get<std::uint64_t>();
-    }
-    return fault.is_null() ? add_up(answers, now) : naming_missing(show_fault(s, now, result<json>(fault)), missing_in(answers));
+operation_plan ask_for_fault(const site& s, shard_mask wanted, node_request asked) {
+  return ask_shards(s, wanted, std::move(asked), [&s](const shard_answers& answers, const request& now) {
+    const auto found = merge_faults(reports_in(s, answers));
+    if (found.empty()) return unmerged_response(s, answers, now).value();
+    return naming_missing(show_fault(s, now, result<json>(found.front())), missing_in(answers) & shards_of_fault(s, found.front()));
   });
+}
+
+operation_plan list_faults(const site& s, const request& r, json of_nodes) {
+  return ask_shards(s, every_shard, asked_by(r, {}), [&s, own = std::move(of_nodes)](const shard_answers& answers, const request& now) {
+    if (auto unmerged = unmerged_response(s, answers, now, !own.empty())) return std::move(*unmerged);
+    auto all = own;
+    for (const auto& fault : merge_faults(reports_in(s, answers))) all.push_back(fault);
+    return naming_missing(json_document(all), missing_in(answers));
+  });
+}
+
+// It lists the faults first. The list counts a fault of several shards once, and tells which shards the removal of one fault needs.
+operation_plan remove_faults(const site& s, const request& r, std::optional<std::uint64_t> id, std::size_t removed_of_nodes) {
+  return {[&s, asked = asked_by(r, {}), id, removed_of_nodes](const std::function<void(make_response)>& done) {
+    ask_leaders(s, every_shard, {"GET", "/actuator/faults", {}, {}}, [&s, asked, id, removed_of_nodes, done](const shard_answers& listed) {
+      const auto faults = merge_faults(reports_in(s, listed));
+      auto wanted = every_shard;
+      for (const auto& fault : faults)
+        if (id >= first_shared_fault_id && fault.at("id") == *id) wanted = shards_of_fault(s, fault);
+      const auto respond = [&s, removed = faults.size() + removed_of_nodes](const shard_answers& answers, const request& now) {
+        return unmerged_response(s, answers, now).value_or(json_document(json{{"removed", removed}}));
+      };
+      ask_leaders(s, wanted, asked, combining_for(done, respond));
+    });
+  }};
 }
 
 // A clock is that of the actors that run here.
@@ -164,12 +228,16 @@ action add_cluster_fault(const site& s, const call_ptr& c, const fixed_path& pat
   auto* const of_nodes = s.facade.faults_of_nodes();
   if (of_nodes != nullptr && target != "shard" && of_nodes->is_between_nodes(fields)) return show_fault(s, c->r, of_nodes->add(fields));
   // The same in every shard. Six digits: a shard counts its own from 1, and those of nodes have seven.
-  if (!s.shards.empty() && target != "shard") fields["id"] = 100'000 + process::random_number() % 900'000;
+  if (!s.shards.empty() && target != "shard") {
+    fields["id"] = first_shared_fault_id + process::random_number() % (9 * first_shared_fault_id);
+    if (fields.value("seed", json(0)) == 0)
+      fields["seed"] = process::random_number() >> 40U | 1U;  // so that the listed seed repeats the fault
+  }
   if (target == "node") return show_fault(s, c->r, add_where_this_node_leads(s.facade, fields));
   if (s.shards.empty() || c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
   auto asked = asked_by(c->r, base_url(c->r, {}));
   asked.body = dump_json(fields);
-  return ask_for_fault(s, std::move(asked));
+  return ask_for_fault(s, shards_of_fault(s, fields), std::move(asked));
 }
 
 json spans_in(const json& document) {
@@ -203,31 +271,17 @@ void ask_leader_of_shard(const site& s, std::size_t shard, node_request asked, c
   asked.target.append(asked.target.find('?') == std::string::npos ? "?" : "&").append("shard=").append(std::to_string(shard));
   auto* const others = s.facade.shard(shard).others();
   if (others == nullptr) return s.run_slowly([&s, asked = std::move(asked), done] { handle_node(s, asked, done); });
-  const auto take = [others, done](result<node_response> a) {
+  const auto take = [&s, shard, others, done](result<node_response> a) {
     if (!a) others->mark_unavailable();
+    if (!a && a.why().kind == rejection_kind::stopped)
+      a = rejection::stopped(describe_unavailable(s.facade.system(), shard_mask().set(shard), count_shards(s.facade)) + " Try again.");
     done(std::move(a));
   };
-  if (others->is_unavailable()) return take(rejection::stopped("No leader can be reached; try again."));
-  others->ask_leader(asked, take);
+  others->is_unavailable() ? take(rejection::stopped({})) : others->ask_leader(asked, take);
 }
 
 void ask_all_leaders(const site& s, const node_request& asked, const std::function<void(const shard_answers&)>& done) {
-  struct gathering {
-    explicit gathering(std::size_t shards) : answers(shards, node_response()), open(shards) {}
-    crema::mutex mutex;
-    shard_answers answers GUARDED_BY(mutex);
-    std::size_t open GUARDED_BY(mutex);
-  };
-  const auto all = std::make_shared<gathering>(count_shards(s.facade));
-  for (std::size_t shard = 0; shard < count_shards(s.facade); ++shard)
-    ask_leader_of_shard(s, shard, asked, [all, shard, done](result<node_response> a) {
-      unique_lock lock(all->mutex);
-      all->answers[shard] = std::move(a);
-      if (--all->open > 0) return;
-      const auto answers = std::move(all->answers);
-      lock.unlock();
-      done(answers);
-    });
+  ask_leaders(s, every_shard, asked, done);
 }
 
 action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& path) {
@@ -239,8 +293,7 @@ action forward_to_leaders(const site& s, const call_ptr& c, const fixed_path& pa
     shard = entry_id::parse((*c)[2]).value_or(entry_id()).offset % s.shards.size();
   } else if (!s.shards.empty() && asked == nullptr && path.path.find("{id}") == std::string_view::npos) {
     if (path.answer == change_backlog) return change_backlog_in_shards(s, *c);
-    if (path.answer == list_losses) return list_losses_of_shards(s, r);
-    return add_up_shards(s, r);
+    return ask_and_merge(s, r, path);
   }
   if (!s.shards.empty() && (!shard || *shard >= s.shards.size()))
     return render(bad_parameter("shard", "0 to " + std::to_string(s.shards.size() - 1) +
@@ -262,9 +315,9 @@ action handle_cluster_faults(const site& s, const call_ptr& c, const fixed_path&
       if (fault.at("id") == *id) return json_document(fault);
   }
   if (c->target.parameter("shard") != nullptr) return forward_to_leaders(s, c, path);
-  if (is_of_one) return removes ? add_up_shards(s, r) : ask_for_fault(s, asked_by(r, base_url(r, {})));
-  if (of_nodes == nullptr) return add_up_shards(s, r);
-  return add_up_shards(s, r, removes ? json{{"removed", of_nodes->remove({})}} : of_nodes->all());
+  if (is_of_one) return removes ? remove_faults(s, r, parse_id((*c)[2]), 0) : ask_for_fault(s, every_shard, asked_by(r, base_url(r, {})));
+  if (removes) return remove_faults(s, r, std::nullopt, of_nodes == nullptr ? 0 : of_nodes->remove({}));
+  return list_faults(s, r, of_nodes == nullptr ? json::array() : of_nodes->all());
 }
 
 operation_plan ask_all_for_spans(system_facade& facade, const request& r, std::string trace_id) {

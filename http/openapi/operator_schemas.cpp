@@ -99,7 +99,7 @@ void add_supervision_schemas(json& all) {
   const members strategy{"strategy", one_of({"one_for_one"})};
   const members intensity{{"intensity", "periodMs", "restartsInPeriod"}, number};
   const members children{"children", several("supervised")};
-  const members state{"state", one_of({"running", "restarting", "stopped"})};
+  const members state{"state", one_of({"running", "restarting", "stopped", "unavailable"})};
   all["supervisionTree"] = object({{"name", text}, strategy, intensity, children});
   all["supervised"] = object({{"name", text}, state, {"restarts", number}, {"lifetime", one_of({"permanent"})}},
                              {strategy,

@@ -28,13 +28,16 @@ error check_partition(const feed::event_feed& events, const named_topic& t, std:
 
 // False: the answer is full.
 bool read_shard(const request& r, feed::shard_index& index, const std::vector<fetched_partition*>& wanted, std::size_t& room) {
-  std::vector batches(wanted.size(), record_batch(r.at.events.history_of(*wanted.front()->of, wanted.front()->partition)));
+  std::vector<record_batch> batches(wanted.size());
+  const auto& topic = *wanted.front()->of;
+  std::vector<std::string_view> histories(topic.shards);  // a merged partition has events of several shards
+  for (std::uint32_t shard = 0; shard < topic.shards; ++shard) histories[shard] = r.at.events.history_of_shard(topic, shard);
   const bool shows_principals = http::may_see_principals(r.requester.get());
   std::vector<feed::partition_read> reads;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
-    const auto take = [&p = *wanted[i], &batch = batches[i], &room, shows_principals](const feed::partition_event& e) {
+    const auto take = [&p = *wanted[i], &batch = batches[i], &room, &histories, shows_principals](const feed::partition_event& e) {
       ++p.count;
-      room -= std::min(room, batch.add(*p.of->declared, e, shows_principals));
+      room -= std::min(room, batch.add(*p.of->declared, e, histories[e.stored.offset % histories.size()], shows_principals));
       return room > 0 && batch.size() < p.bytes_max;
     };
     reads.push_back({wanted[i]->of->select(wanted[i]->partition), wanted[i]->offset, take});

@@ -27,8 +27,8 @@ void bind_listener(const config::binder& bind, listener_settings& s) {
 
 void bind_groups(const config::binder& bind, feed::feed_settings& s) {
   bind(s.aliases, "kafka.aliases", config::list("NAME=TOPIC", config::is_assignment),
-       "Additional topic names, such as orders=shop.order. The suffix /1, /2, /4 or /16 sets the alias's number of partitions per shard "
-       "(default 8).");
+       "Additional topic names, such as orders=shop.order. The suffix /2, /4 or /16 sets the alias's number of partitions per shard "
+       "(default 8). With /1, it has a single partition, with the events of all shards and microservices in order.");
   bind.constant(s.member_bytes_max, "kafka.memberBytesMax");
   bind.constant(s.groups_bytes_max, "kafka.groupsBytesMax");
   bind.constant(s.join_delay_ms, "kafka.joinDelayMs");

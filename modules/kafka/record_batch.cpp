@@ -26,9 +26,8 @@ class decimal_digits {
   const char* end_;
 };
 
-void set_offset(std::string& place, std::uint64_t offset) {
-  place.resize(place.rfind('-') + 1);
-  place.append(decimal_digits(offset).text());
+void set_position(std::string& place, std::string_view history, std::uint64_t offset) {
+  place.assign(history).append(1, '-').append(decimal_digits(offset).text());
 }
 
 // A record is written twice: first only to learn its size, which stands before it.
@@ -58,7 +57,8 @@ struct byte_writer {
 
 }  // namespace
 
-std::size_t record_batch::add(const system_declaration& system, const feed::partition_event& e, bool shows_principal) {
+std::size_t record_batch::add(const system_declaration& system, const feed::partition_event& e, std::string_view history,
+                              bool shows_principal) {
   const auto before = bytes_.size();
   const auto& stored = e.stored;
   if (count_ == 0) {
@@ -68,8 +68,8 @@ std::size_t record_batch::add(const system_declaration& system, const feed::part
   value_.clear();
   http::append_event(value_, system, stored, shows_principal);
   const decimal_digits key(stored.id);
-  set_offset(position_, stored.offset);
-  set_offset(causation_, e.causation);
+  set_position(position_, history, stored.offset);
+  set_position(causation_, history, e.causation);
   const traceparent_text traceparent(stored.trace);
   const auto write = [&](auto& out) {
     const auto pair = [&](std::string_view name, std::string_view text) {

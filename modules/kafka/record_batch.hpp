@@ -12,11 +12,8 @@ namespace crema::kafka {
 
 class record_batch {
  public:
-  /// `history`: of the events' positions.
-  explicit record_batch(std::string_view history) : position_(std::string(history) + "-"), causation_(position_) {}
-
-  /// Offsets must be consecutive. Returns how many bytes the batch has grown.
-  std::size_t add(const system_declaration& system, const feed::partition_event& e, bool shows_principal);
+  /// Offsets must be consecutive. `history`: of the event's position. Returns how many bytes the batch has grown.
+  std::size_t add(const system_declaration& system, const feed::partition_event& e, std::string_view history, bool shows_principal);
   void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
   /// Before compression.
   std::size_t size() const noexcept { return bytes_.size(); }
@@ -26,7 +23,7 @@ class record_batch {
  private:
   std::string bytes_;  // room for the header, then the records
   std::string value_;
-  std::string position_, causation_;  // the history and a hyphen, then the latest offset
+  std::string position_, causation_;  // of the latest event; kept for their memory
   std::uint64_t first_offset_ = 0;
   std::int64_t count_ = 0, first_ms_ = 0, newest_ms_ = 0;
 };

@@ -116,7 +116,7 @@ class recovery_plan {
     if (!read_layout()) return plan_without_data();
     for (const auto shard : wanted_shards()) choose_source(shard);
     for (const auto shard : cut_between_transactions(chosen_, system_.catalog(), settings_.store))
-      std::cout << describe_shard(system_, {shard, count_}) << "\n  keeps only: " << describe_end(*chosen_[shard], shard)
+      std::cout << describe_single_shard(system_, {shard, count_}) << "\n  keeps only: " << describe_end(*chosen_[shard], shard)
                 << ". The backup of another shard lacks a step of its next transaction\n";
     report_erasures();
     if (options_.earlier_history && !undoes_recovery_)
@@ -362,7 +362,7 @@ class recovery_plan {
           " have been restored since, and the other shards would not accept it. Give a later backup with --from, or "
           "restore all shards");
     chosen_[shard] = latest;
-    std::cout << describe_shard(system_, {shard, count_}) << "\n  this directory: " << describe_end(own, shard) << '\n';
+    std::cout << describe_single_shard(system_, {shard, count_}) << "\n  this directory: " << describe_end(own, shard) << '\n';
     if (latest == nullptr) return plan_empty_start();
     if (stored != nullptr) std::cout << "  the backup: " << describe_end(*stored, shard) << '\n';
     auto* const best = chosen_[shard] = &reconsider_recoveries(shard, *latest);
@@ -450,7 +450,7 @@ class recovery_plan {
       if (name != settings_.cluster.node && env_.accepts_connections(node.address))
         throw storage::storage_error(
             storage::storage_errc::unsupported,
-            "The node " + name + " votes in " + describe_shard(system_, {shard, count_}) + ", and runs at " + node.address +
+            "The node " + name + " votes in " + describe_single_shard(system_, {shard, count_}) + ", and runs at " + node.address +
                 ". If a majority of that shard runs with its data, leave it out with --shard; if that holds for all its shards, this "
                 "node needs only an empty directory. Otherwise stop " +
                 name + " first, and recover the node whose data go furthest.");
@@ -497,7 +497,7 @@ class recovery_plan {
       is_log_needed_ = is_log_needed_ || is_cluster_ || !storage::read_state_position(*own.data->read()).value().closed;
       return;
     }
-    const auto name = describe_shard(system_, {shard, count_});
+    const auto name = describe_single_shard(system_, {shard, count_});
     if (is_cluster_ && !own.data && !is_shared(shard))
       throw config::config_error(name + " cannot be read either. If other nodes have it, move " + own.directory.string() +
                                  " away; otherwise add --shard " + std::to_string(shard));

@@ -236,6 +236,7 @@ void partner_shards::end_recovery(std::uint64_t resumed_at) {
 std::vector<std::string> partner_shards::awaited_names() const {
   std::vector<std::string> names;
   for (const auto& [shard, waited] : silent_shards(network_, recovery_purpose, {})) names.push_back(name_of(shard));
+  names.erase(std::unique(names.begin(), names.end()), names.end());  // a microservice may have several shards
   return names;
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "storage/layout/layout.hpp"
+#include "storage/tables/format.hpp"
 #include "storage/tables/offset_jumps.hpp"
 
 namespace crema::storage {
@@ -13,10 +14,18 @@ namespace {
 
 std::string offsets_prefix() { return std::string(feed_notes_prefix) + group_offsets_prefix; }
 
+// Its offset; 0 if there is none.
+std::uint64_t last_jump_up_to(const std::vector<feed::offset_jump>& jumps, std::uint64_t sequence) {
+  std::uint64_t offset = 0;
+  for (const auto& jump : jumps)
+    if (jump.sequence <= sequence) offset = jump.offset;
+  return offset;
+}
+
 }  // namespace
 
 std::size_t group_offsets::reader::partition_of(const journal_record& r, shard_position in) const noexcept {
-  return std::size_t{in.shard} * parts + feed::bucket_of(r.subject.id, in.shards) % parts;
+  return parts == 1 ? 0 : std::size_t{in.shard} * parts + feed::bucket_of(r.subject.id, in.shards) % parts;
 }
 
 group_offsets::group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards) : shards_(shards) {
@@ -37,8 +46,9 @@ void group_offsets::add_group(const std::string& group, const feed::offset_map& 
       meant = meant.substr(equals + 1, slash - equals - 1);
     }
     for (const auto& c : system.contexts)
-      if (meant == system.name + "." + c.stored_name) r.context = c.index;
-    if ((!r.context && meant != system.name) || r.parts > feed::buckets || partitions.rbegin()->first >= shards_.before * r.parts) {
+      if (meant == system.name + "." + c.stored_name) r.context = &c;
+    if ((r.context == nullptr && meant != system.name) || r.parts > feed::buckets ||
+        partitions.rbegin()->first >= feed::count_partitions(r.parts, shards_.before)) {
       unknown_topics_.push_back(std::string("the offsets of group '")
                                     .append(group)
                                     .append("' in ")
@@ -46,25 +56,35 @@ void group_offsets::add_group(const std::string& group, const feed::offset_map& 
                                     .append(": this system has no such topic or partition"));
       continue;
     }
-    r.committed.resize(std::size_t{shards_.before} * r.parts);
+    r.committed.resize(feed::count_partitions(r.parts, shards_.before));
     r.passed.resize(r.committed.size());
-    r.now.resize(std::size_t{shards_.then} * r.parts);
+    r.now.resize(feed::count_partitions(r.parts, shards_.then));
     for (const auto& [partition, at] : partitions) r.committed[partition] = at;
     readers_.push_back(std::move(r));
   }
 }
 
-void group_offsets::add_shard(const snapshot& old) { jumps_.push_back(read_offset_jumps(old)); }
+void group_offsets::add_shard(const snapshot& old, std::uint64_t end) {
+  const auto shard = static_cast<shard_id>(jumps_.size());
+  const auto& jumps = jumps_.emplace_back(read_offset_jumps(old));
+  for (auto& one : readers_) {
+    if (one.parts != 1 || (one.context != nullptr && !is_shard_of(old, *one.context))) continue;
+    one.complete_before = std::min(one.complete_before, end * shards_.before + shard);
+    for (const auto& jump : jumps) feed::add_merged_jump(one.merged_jumps, jump, {shard, shards_.before});
+  }
+}
 
 void group_offsets::take_old(const journal_record& r, shard_id in) {
-  std::uint64_t jumped_to = 0;
-  for (const auto& jump : jumps_.at(in))
-    if (jump.sequence <= r.sequence) jumped_to = jump.offset;
+  const auto offset = r.sequence * shards_.before + in;
   for (auto& one : readers_) {
     if (!one.reads(r)) continue;
+    const auto jumped_to = one.parts == 1 ? last_jump_up_to(one.merged_jumps, offset) : last_jump_up_to(jumps_.at(in), r.sequence);
     const auto p = one.partition_of(r, {in, shards_.before});
     const auto first = std::max(one.passed[p], jumped_to), end = one.passed[p] = first + r.events.size();
-    if (const auto read = std::clamp<std::uint64_t>(one.committed[p] ? one.committed[p]->offset : 0, first, end) - first; read > 0)
+    const auto read = std::clamp<std::uint64_t>(one.committed[p] ? one.committed[p]->offset : 0, first, end) - first;
+    if (offset >= one.complete_before)
+      one.read_again += read;
+    else if (read > 0)
       one.read_in_record[{r.subject.context, r.subject.id, r.version}] = read;
   }
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -24,8 +25,8 @@ class group_offsets {
   /// `first_shard`: of the data that are restored.
   group_offsets(const snapshot& first_shard, const system_declaration& system, shard_change shards);
 
-  /// Each shard of those data, in order, before any record.
-  void add_shard(const snapshot& old);
+  /// Each shard of those data, in order, before any record. `end`: the first of its sequences that is not kept.
+  void add_shard(const snapshot& old, std::uint64_t end);
   /// Each record that is kept, in order: as it was stored, and then, before the next one, as it is stored now.
   void take_old(const journal_record& r, shard_id in);
   void take_new(const journal_record& r, shard_id in);
@@ -42,7 +43,7 @@ class group_offsets {
   // One group in one topic.
   struct reader {
     std::string group, topic;
-    std::optional<std::uint16_t> context = {};  // nothing: all
+    const context_declaration* context = nullptr;  // nullptr: all
     std::uint32_t parts = feed::default_parts;
     std::vector<std::optional<feed::committed_offset>> committed = {};  // by old partition …
     std::vector<std::uint64_t> passed = {};                             // … and the offset of its next event
@@ -50,9 +51,13 @@ class group_offsets {
     // The events read of each record that is between take_old() and take_new(), by context, number and version.
     std::map<std::tuple<std::uint16_t, std::uint64_t, std::uint64_t>, std::uint64_t> read_in_record = {};
     std::uint64_t read_again = 0;  // events
+    // Of a single partition, by offsets in /events. From the earliest end of its shards on, the data may lack events that the group has
+    // counted. Its offset then does not tell which of the remaining events it has read.
+    std::vector<feed::offset_jump> merged_jumps = {};
+    std::uint64_t complete_before = std::numeric_limits<std::uint64_t>::max();
 
     bool reads(const journal_record& r) const noexcept {
-      return !r.events.empty() && context.value_or(r.subject.context) == r.subject.context;
+      return !r.events.empty() && (context == nullptr || context->index == r.subject.context);
     }
     std::size_t partition_of(const journal_record& r, shard_position in) const noexcept;
   };

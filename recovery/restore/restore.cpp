@@ -275,8 +275,8 @@ class conversion {
     change_ = {static_cast<shard_id>(from.size()), shards, std::ranges::any_of(from, is_rearranged)};
     groups_ = std::make_unique<group_offsets>(*from.front()->read(), system, change_);
     for (const auto* const s : from) {
+      groups_->add_shard(*s->read(), from_.cut.ends.at(histories_.size()));
       histories_.emplace_back(*s);
-      groups_->add_shard(*s->read());
     }
   }
 

@@ -184,6 +184,15 @@ void split_as_stored(system_declaration& system, const snapshot& s) try {
   throw_format_error(std::string("this version cannot read the stored microservices: ") + e.what());
 }
 
+bool is_shard_of(const snapshot& s, const context_declaration& context) {
+  const auto groups = stored_groups(s);
+  const auto in = read_shard_position(s);
+  for (shard_id index = 0; index < groups.size(); ++index)
+    if (std::ranges::count(pieces_of(groups[index], '+'), context.stored_name) > 0)
+      return microservice_position{index, static_cast<shard_id>(groups.size()) + stored_untaken(s)}.shards(in.shards).contains(in.shard);
+  return groups.empty();
+}
+
 // Either side may know of microservices that were added after those of the other, unless the shard belongs to one of them.
 bool has_split_changed(const snapshot& s, const system_declaration& system) {
   const auto before = stored_groups(s), now = microservice_groups(system);

@@ -44,6 +44,8 @@ std::size_t shard_with_latest_declaration(std::span<const store* const> shards);
 std::vector<std::string> contexts_new_to_split(const snapshot& s, const system_declaration& system);
 /// Splits the system as these data are, if they are. A context that is new to them joins the first microservice. Throws storage_error.
 void split_as_stored(system_declaration& system, const snapshot& s);
+/// Whether this shard may have aggregates of the context: its data are not split, or it belongs to the context's microservice.
+bool is_shard_of(const snapshot& s, const context_declaration& context);
 /// Whether an aggregate of these data would be in another microservice of this system.
 bool has_split_changed(const snapshot& s, const system_declaration& system);
 

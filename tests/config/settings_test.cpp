@@ -150,11 +150,10 @@ TEST_CASE("settings: given two members of one setting, when their defaults diffe
   CHECK_THROWS_AS(bind.also(other, "a.b"), std::logic_error);
 }
 
-TEST_CASE("settings: given many microservices, then each has fewer shards by default") {
+TEST_CASE("settings: a microservice has one shard by default") {
   const auto all = sample_settings();
   const auto v = load(all, {});
-  for (const auto& [microservices, shards] : {std::pair<shard_id, shard_id>{2, 3}, {8, 3}, {9, 2}, {12, 2}, {13, 1}, {63, 1}})
-    CHECK(shards_of_microservice(v, microservices) == shards);
+  for (const shard_id microservices : {2U, 63U}) CHECK(shards_of_microservice(v, microservices) == 1);
 }
 
 }  // namespace

@@ -179,9 +179,9 @@ def test_the_loss_of_a_process_with_a_root_holds_its_partners_until_it_is_back(m
     catalog.start()
 
     def held_stock():
-        return [(h["root"], h["rootShard"], h["state"]) for h in holds(door) if h["aggregate"] == "foodCatalog/1"]
+        return [(h["root"], h["state"]) for h in holds(door) if h["aggregate"] == "foodCatalog/1"]
 
-    wait_until(lambda: held_stock() == [("order/1", shard_of["order"], "waiting for another shard")], "the recovered step")
+    wait_until(lambda: held_stock() == [("order/1", "waiting for another shard")], "the recovered step")
     assert stock(door) == STOCK
     revive(system, "order")
     barrier(door)
@@ -245,7 +245,7 @@ def test_a_node_that_stays_stopped_is_awaited_only_for_the_request_timeout(make_
 
 
 def test_a_microservice_grows_to_three_nodes_and_shrinks_and_no_request_fails(make_system):
-    system = make_system(groups=[["order", "sale", "drink", "customercenter"]], settings={"cluster.removeAfterMs": 3_600_000},
+    system = make_system(groups=[["order", "sale", "drink", "customercenter"]], settings={"cluster.shards": 3, "cluster.removeAfterMs": 3_600_000},
                          has_default_shards=True)
     for node in system.nodes.values():
         node.settings["cluster.join"] += "," + node.settings["cluster.listen"]

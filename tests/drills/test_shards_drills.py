@@ -232,11 +232,12 @@ def test_a_fault_is_found_where_its_answer_says(tmp_path):
 
         in_all = node.post("/actuator/faults", json={"target": "payment", "kind": "throw", "rate": 0.1}, headers=node.as_manager)
         assert node.get(in_all.headers["Location"].removeprefix(node.base), headers=node.as_manager).json() == in_all.json()
-        assert [fault["shard"] for fault in listed(node, "fault") if fault["id"] == in_all.json()["id"]] == [0, 1, 2]
+        assert [fault for fault in listed(node, "fault") if fault["id"] == in_all.json()["id"]] == [in_all.json()]
         operate(node, "fault", "clear", in_all.json()["id"])
         assert [fault["target"] for fault in listed(node, "fault")] == ["drink"]
         operate(node, "fault", "add", "node", "--kind", "jump", "--by", "1h")
-        assert [fault["shard"] for fault in listed(node, "fault") if fault["kind"] == "jump"] == [0, 1, 2]
+        assert sorted(fault["kind"] for fault in listed(node, "fault")) == ["jump", "throw"]
+        assert node.delete("/actuator/faults", headers=node.as_manager).json() == {"removed": 2}
 
 
 def test_dead_letters_of_several_shards_are_replayed_and_dropped(tmp_path):
@@ -269,7 +270,7 @@ def test_a_drop_names_what_it_changed_and_the_shard_that_did_not_answer(tmp_path
         told = run("deadletters", "drop", "--all", "--json", "--url", node.base, "--token", "drill")
         outcome = json.loads(told.stdout)
         [failed] = outcome["failedShards"]
-        assert told.returncode == 1 and f"shard {failed['shard']}" in told.stderr
+        assert told.returncode == 1 and f"Shard {failed['shard']}" in told.stderr
         assert {int(e["id"]) for e in outcome["entries"]} == {d["id"] for d in letters if d["shard"] != failed["shard"]}
 
 

@@ -3,43 +3,100 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 #include <vector>
+
+#include "http/handlers/handlers.hpp"
 
 namespace crema::http::merged_reports_test {
 
-nlohmann::json merged(nlohmann::json first, const nlohmann::json& second) {
-  merge_reports(first, second);
-  return first;
-}
+namespace {
 
-TEST_CASE("merged reports: of two states the worse one counts, whichever shard has it") {
-  using from_well_to_bad = std::vector<std::string>;
-  const auto states = GENERATE(from_well_to_bad{"CLOSED", "HALF_OPEN", "OPEN"}, from_well_to_bad{"balanced", "pending", "broken"},
-                               from_well_to_bad{"running", "starting", "stopped"}, from_well_to_bad{"running", "restarting", "stopped"});
-  for (auto better = states.begin(); better != states.end(); ++better)
-    for (auto worse = better; worse != states.end(); ++worse) {
-      CHECK(merged(*better, *worse) == *worse);
-      CHECK(merged(*worse, *better) == *worse);
+using nlohmann::json;
+
+// Two microservices. With five shards, `order` has 1 and 2, and `drink` has 3 and 4.
+const system_declaration& two_microservices() {
+  static const auto system = [] {
+    system_declaration s;
+    for (const auto* const name : {"order", "drink"}) {
+      auto& c = s.contexts.emplace_back();
+      c.name = name;
+      c.index = static_cast<std::uint16_t>(s.microservices.size());
+      c.microservice = {c.index, 2};
+      s.microservices.push_back({c.index});
     }
-  CHECK(merged(true, false) == false);
+    return s;
+  }();
+  return system;
 }
 
-TEST_CASE("merged reports: amounts are added up by name, limits stay, and what only one shard has is kept") {
-  const auto first = R"({"pendingSeconds": 60, "limits": {"openMs": 5000}, "holds": [{"aggregate": "order/3"}],
-    "children": [{"name": "drink", "restarts": 1, "load": 0.5, "intensity": 10, "periodMs": 100}]})"_json;
-  const auto second = R"({"pendingSeconds": 60, "limits": {"openMs": 5000}, "holds": [{"aggregate": "order/4"}],
-    "children": [{"name": "relay"}, {"name": "drink", "restarts": 2, "load": 0.25, "intensity": 10, "periodMs": 100, "backoffMs": 7}]})"_json;
-  CHECK(merged(first, second) == R"({"pendingSeconds": 60, "limits": {"openMs": 5000},
-    "holds": [{"aggregate": "order/3"}, {"aggregate": "order/4"}],
-    "children": [{"name": "drink", "restarts": 3, "load": 0.75, "intensity": 10, "periodMs": 100, "backoffMs": 7}, {"name": "relay"}]})"_json);
+json merged(const char* path, std::vector<json> parts, shard_mask missing = {}, std::vector<std::string> leaders = {}) {
+  return merger_of(path)({two_microservices(), std::move(parts), missing, std::move(leaders)});
+}
+
+const auto tree_without_drink = R"({"name": "root", "children": [{"name": "drink", "state": "running", "running": true}]})"_json;
+const auto tree_with_drink = R"({"name": "root", "children": [{"name": "drink", "state": "running", "running": true, "children": [
+    {"name": "bulkhead", "restarts": 1, "slots": {"inFlight": 2, "maxConcurrent": 10, "queued": 0}}]}]})"_json;
+
+}  // namespace
+
+TEST_CASE("merged reports: each report of the leaders has a merger") {
+  for (const auto& path : fixed_paths({})) {
+    INFO(path.path);
+    if (has(path.traits, path_trait::by_leader) && !has(path.traits, path_trait::is_fault) && path.allow.starts_with("GET"))
+      CHECK((merger_of(path.path) != nullptr));
+  }
+}
+
+TEST_CASE("merged reports: counts are added, the worst state and the oldest age win, and an unknown field is skipped") {
+  const auto calm = R"({"calls": [{"state": "queued"}], "more": 1, "newer": 1,
+    "services": [{"name": "stripe", "state": "running", "circuit": "OPEN", "waiting": 1, "oldestAgeMs": 500}]})"_json;
+  const auto paused = R"({"calls": [{"state": "failing"}], "more": 2,
+    "services": [{"name": "stripe", "state": "paused", "circuit": "HALF_OPEN", "waiting": 2, "oldestAgeMs": 900, "refusal": "no"}]})"_json;
+  const auto both = R"({"calls": [{"state": "failing"}, {"state": "queued"}], "more": 3,
+    "services": [{"name": "stripe", "state": "paused", "circuit": "OPEN", "waiting": 3, "oldestAgeMs": 900, "refusal": "no"}]})"_json;
+  CHECK(merged("/actuator/calls", {calm, json(), paused}) == both);
+  CHECK(merged("/actuator/calls", {paused, calm, json()}) == both);
+}
+
+TEST_CASE("merged reports: given a microservice that does not answer, then its context is unavailable, whatever the others say") {
+  const shard_mask drink_is_missing(0b100);
+  CHECK(merged("/actuator/supervisors", {tree_without_drink, tree_without_drink, json()}, drink_is_missing).at("children") ==
+        R"([{"name": "drink", "state": "unavailable"}])"_json);
+
+  const auto contexts = R"([{"name": "order", "state": "running"}, {"name": "drink", "state": "running", "outbox": 3}])"_json;
+  const auto all = merged("/actuator/contexts", {contexts, contexts, json()}, drink_is_missing);
+  CHECK((all[0]["state"] == "running" && all[1]["state"] == "unavailable" && all[1]["outbox"] == 6));
+
+  const auto circuits = R"({"circuitBreakers": {"drink": {"state": "CLOSED", "limits": {"openMs": 5000}}}})"_json;
+  const auto drink = merged("/actuator/circuitbreakers", {circuits, circuits, json()}, drink_is_missing)["circuitBreakers"]["drink"];
+  CHECK((drink["state"] == "OPEN" && drink["limits"]["openMs"] == 5000));
+  CHECK(drink["unreachable"] == "The microservice 'drink' is unavailable.");
+}
+
+TEST_CASE("merged reports: the slots of a bulkhead count once for each node of its microservice") {
+  const auto slots_with = [](const char* leader) {
+    const auto all =
+        merged("/actuator/supervisors", {tree_without_drink, tree_without_drink, tree_without_drink, tree_with_drink, tree_with_drink}, {},
+               {"order", "order", "order", "drink", leader});
+    return all["children"][0]["children"][0]["slots"];
+  };
+  CHECK(slots_with("drink") == R"({"inFlight": 4, "maxConcurrent": 10, "queued": 0})"_json);
+  CHECK(slots_with("drink-2")["maxConcurrent"] == 20);
+}
+
+TEST_CASE("merged reports: a fault of several shards is listed once, and a fault of one shard names it") {
+  const auto first = R"([{"id": 100000, "fired": 1, "state": "over"}, {"id": 1, "fired": 0, "state": "on"}])"_json;
+  const auto second = R"([{"id": 1, "fired": 5, "state": "on"}, {"id": 100000, "fired": 2, "state": "on"}])"_json;
+  CHECK(merge_faults({two_microservices(), {json(), first, second}}) == R"([{"id": 100000, "fired": 3, "state": "on"},
+    {"id": 1, "shard": 1, "fired": 0, "state": "on"}, {"id": 1, "shard": 2, "fired": 5, "state": "on"}])"_json);
+}
+
+TEST_CASE("merged reports: a fault is for the shards of its target") {
+  const auto shards = [](const char* target) { return shards_of_fault_target(two_microservices(), target, 5).to_ullong(); };
+  CHECK(shards("order") == 0b00110);
+  for (const auto* const target : {"drink", "drink/17", "drink/partition-3", "order->drink"}) CHECK(shards(target) == 0b11000);
+  for (const auto* const target : {"journal", "tea", ""}) CHECK(shards(target) == 0b11111);
 }
 
 }  // namespace crema::http::merged_reports_test
-
-TEST_CASE("merged reports: a service is paused if it is in any shard, and its oldest call is the oldest of all") {
-  auto all = nlohmann::json::parse(R"([{"name": "stripe", "state": "running", "waiting": 0}])");
-  for (const auto* other : {R"([{"name": "stripe", "state": "paused", "waiting": 2, "oldestAgeMs": 900}])",
-                            R"([{"name": "stripe", "state": "running", "waiting": 1, "oldestAgeMs": 500}])"})
-    crema::http::merge_reports(all, nlohmann::json::parse(other));
-  CHECK(all == nlohmann::json::parse(R"([{"name": "stripe", "state": "paused", "waiting": 3, "oldestAgeMs": 900}])"));
-}

@@ -6,6 +6,8 @@ namespace crema::http::partial_change_test {
 
 namespace {
 
+const system_declaration whole{};
+
 result<node_response> carried_out() { return node_response{204, {}, {}, {}}; }
 result<node_response> refused(const rejection& why) {
   request r;
@@ -17,12 +19,12 @@ result<node_response> refused(const rejection& why) {
 }  // namespace
 
 TEST_CASE("partial change: a change that all shards executed or all rejected is not partial") {
-  CHECK_FALSE(partial_change({carried_out(), carried_out()}));
-  CHECK_FALSE(partial_change({refused(rejection::conflict("It runs.")), rejection::stopped("No leader.")}));
+  CHECK_FALSE(partial_change(whole, {carried_out(), carried_out()}));
+  CHECK_FALSE(partial_change(whole, {refused(rejection::conflict("It runs.")), rejection::stopped("No leader.")}));
 }
 
 TEST_CASE("partial change: given one shard that refused, then the answer names those that did not") {
-  const auto p = partial_change({carried_out(), refused(rejection::overloaded("Ask again.")), carried_out()}).value();
+  const auto p = partial_change(whole, {carried_out(), refused(rejection::overloaded("Ask again.")), carried_out()}).value();
   CHECK(p.code == problem_code::partly_done);
   CHECK(kind_of(p.code).outcome == completion::unknown);
   CHECK(p.detail == "It was carried out in these shards: 0, 2. Shard 1: Ask again.");
@@ -30,14 +32,14 @@ TEST_CASE("partial change: given one shard that refused, then the answer names t
 
 TEST_CASE("partial change: a shard that has nothing to change has neither carried it out nor refused it") {
   const auto absent = refused(rejection::not_found("No such node."));
-  CHECK_FALSE(partial_change({absent, refused(rejection::conflict("It has not caught up."))}, 0b01));
-  CHECK_FALSE(partial_change({absent, carried_out()}, 0b01));
+  CHECK_FALSE(partial_change(whole, {absent, refused(rejection::conflict("It has not caught up."))}, 0b01));
+  CHECK_FALSE(partial_change(whole, {absent, carried_out()}, 0b01));
 }
 
 TEST_CASE("partial change: given a rejection beside an unknown outcome, then the outcome is unknown") {
   const auto lost = rejection::outcome_unknown("No answer came");
   for (const auto& unknown : {result<node_response>(lost), refused(lost), refused(rejection::internal("A bug."))})
-    CHECK(partial_change({refused(rejection::conflict("It runs.")), unknown}).value().code == problem_code::outcome_unknown);
+    CHECK(partial_change(whole, {refused(rejection::conflict("It runs.")), unknown}).value().code == problem_code::outcome_unknown);
 }
 
 }  // namespace crema::http::partial_change_test

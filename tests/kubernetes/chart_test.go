@@ -394,6 +394,15 @@ func TestOneMicroserviceIsScaledOrDeployedAlone(t *testing.T) {
 	}
 }
 
+func TestAMicroserviceHasOneShardByDefault(t *testing.T) {
+	for text, shards := range map[string]string{"{shards: 0}": "1", "{}": "3"} {
+		settings := strings.Join(strings.Fields(microservicesWith(t, text).settings["shop"].Data["settings.json"]), "")
+		if !strings.Contains(settings, `"cluster.shards":`+shards+",") {
+			t.Errorf("with %s, expected %s shards in %s", text, shards, settings)
+		}
+	}
+}
+
 func TestEachMicroserviceHasItsOwnAutoscaler(t *testing.T) {
 	found := map[string][2]int32{}
 	for _, s := range microservicesWith(t, "{autoscaling: {enabled: true}, microservices: {drink: {nodesMax: 2}, sale: {nodesMax: 1}}}").scalers {
@@ -442,6 +451,7 @@ func TestRefusals(t *testing.T) {
 		{"microservices", "{microservices: {drink: {extraNodes: 1}}, settings: {cluster.replicas: 1}}", "extraNodes must be less than nodes"},
 		{"microservices", "microservices: {drink: {nodes: 2}}", "nodes must be one of the following"},
 		{"microservices", "{autoscaling: {enabled: true}, microservices: {drink: {nodesMax: 4}}}", "microservices.drink.nodesMax is 4, but shards is 3"},
+		{"microservices", "{autoscaling: {enabled: true}, shards: 0}", "An autoscaler needs a shard for each node"},
 		{"microservices", "microservices: {tea: {spare: 2}}", "No microservice has spare: 1"},
 		{"microservices", "microservices: {tea: {spare: 1}, cake: {spare: 2}}", "spareMicroservices is 1"},
 		{"cluster", "extraNodes: 3", "extraNodes must be less than nodes"},

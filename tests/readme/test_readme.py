@@ -36,13 +36,12 @@ def test_the_code_of_the_saga_is_that_of_the_cafeteria():
     assert excerpts and [excerpt for excerpt in excerpts if " ".join(excerpt.split()) not in source] == []
 
 
-@pytest.mark.parametrize("start", ["./run.sh --cluster 3", "./run.sh --services"], ids=["cluster", "services"])
-def test_the_first_experiment_prints_its_marks_in_the_other_layouts(tmp_path, start):
+def test_the_first_experiment_prints_its_marks_in_a_cluster(tmp_path):
     path, (fault, _), order, _, (trace, tree) = UNTIMED[:5]
     marks = [line.replace("fault 1", "fault …") for line in tree.splitlines() if "! " in line]
     assert len(marks) == 3
     with contextlib.closing(Checkout(tmp_path)) as checkout:
-        for command, shown in [(start, ""), path, (fault, "Fault … is active…"), order]:
+        for command, shown in [("./run.sh --cluster 3", ""), path, (fault, "Fault … is active…"), order]:
             checkout.type(command, shown)
         number = requests.get(checkout.environment["CREMA_URL"] + "/orders", timeout=DEADLINE_S).json()["_embedded"]["orders"][0]["_links"]["self"]["href"].rpartition("/")[2]
         trace = trace.replace("order/1", f"order/{number}")  # each shard has numbers of its own

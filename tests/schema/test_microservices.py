@@ -145,9 +145,8 @@ def test_a_new_context_is_added_as_a_microservice_while_the_others_run(make_syst
 
 def test_messages_for_an_added_microservice_wait_while_it_is_down(make_system):
     system = make_system(has_default_shards=True)
-    delivery, door, tours = add_delivery(system), system.gateway, set()
-    while not {1, 2, 3} <= tours:  # the first order has one of these numbers, and its message goes to the tour of the same
-        tours.add(tour(delivery))
+    delivery, door = add_delivery(system), system.gateway
+    assert tour(delivery) == 1  # the message of the first order goes to the tour of the same number
     delivery.kill9()
     deploy_with_delivery(system, "oven")
     number = order(door)
@@ -174,7 +173,7 @@ def test_an_added_microservice_is_unavailable_until_its_node_runs_and_keeps_its_
 
 def test_an_added_microservice_is_backed_up_recovered_and_restored(make_system, tmp_path):
     (tmp_path / "live").mkdir()
-    system = make_system(has_default_shards=True, settings={"backup.url": tmp_path / "live"})
+    system = make_system(has_default_shards=True, settings={"cluster.shards": 3, "backup.url": tmp_path / "live"})
     door = system.gateway
     ordered = order(door)
     delivery = add_delivery(system)

@@ -15,7 +15,7 @@ def contexts_of(system, **options):
 
 class Microservices(Cluster):
     """A node for each context, named after it. `groups`: lists of contexts that share one. `scaled`: the number of nodes, by microservice;
-    further ones are called payment-2, payment-3. Each has one shard and none is spare, unless `has_default_shards`."""
+    further ones are called payment-2, payment-3. Each has one shard. None is spare, unless `has_default_shards`."""
 
     def __init__(self, directory, system="cafeteria", settings=None, groups=(), scaled=None, binary=None, contexts=None,
                  has_default_shards=False):

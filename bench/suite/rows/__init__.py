@@ -14,6 +14,7 @@ ROWS = {
     "failover": cluster.measure_failover,
     "scale": scale.measure,
     "microservices": microservices.measure,
+    "processor": microservices.processor_time,
     "lone": lone.measure,
     "feed": feed.measure,
     "transactions": transactions.measure,

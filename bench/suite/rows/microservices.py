@@ -1,5 +1,6 @@
 """The cafeteria as five microservices and a gateway, against one process."""
 
+import contextlib
 import pathlib
 import re
 import time
@@ -52,19 +53,6 @@ def without_drink(bench):
             Metric("the sender's heap, whole backlog / half of it", "", [memory[-1] / memory[(len(memory) - 1) // 2]], at_most(1.1))]
 
 
-def against_before(bench):
-    def processor_time(system):
-        def side(number, seconds):
-            before = sum(processor_s(one.process) for one in system.running())
-            done = orders(system.gateway, connections=1)(number, seconds)
-            return (sum(processor_s(one.process) for one in system.running()) - before) / done.requests
-        return side
-
-    with split(bench, bench.before) as before, split(bench) as now:
-        rounds = measure_in_turn(bench, "microservices, before", processor_time(before), processor_time(now))
-    return [Metric("processor time of one client's order / before", "", [own / other for other, own in rounds], at_most(0.3))]
-
-
 def measure(bench):
     with node(bench.directory / "whole", bench.settings) as whole:
         idle_whole = memory_mib([whole])  # before other processes share its pages
@@ -81,4 +69,36 @@ def measure(bench):
         Metric("one client's p50", "ms", [own.p50_ms for _, own in single]),
         Metric("idle memory / one process", "", [idle_split / idle_whole], at_most(4)),
         Metric("idle memory", "MiB", [idle_split]),
-        *without_drink(bench), *(against_before(bench) if bench.before else [])])
+        *without_drink(bench)])
+
+
+def processor_time(bench):
+    """With default settings, of all six processes. An order includes its drink."""
+    def used_s(system):
+        return sum(processor_s(one.process) for one in system.running())
+
+    def idle_percent(system):
+        def side(_, seconds):
+            before, began = used_s(system), time.monotonic()
+            time.sleep(seconds)
+            return 100 * (used_s(system) - before) / (time.monotonic() - began)
+        return side
+
+    def order_ms(system):
+        def side(number, seconds):
+            before = used_s(system)
+            done = orders(system.gateway)(number, seconds)
+            crema.wait_until(lambda: backlog_of(system) == 0, "the last drink", pause_s=0.1)  # an older program has no barrier
+            return 1000 * (used_s(system) - before) / done.requests
+        return side
+
+    metrics = []
+    with contextlib.ExitStack() as running:
+        systems = [running.enter_context(split(bench, program, has_default_shards=True)) for program in bench.programs(crema.BINARY)]
+        for name, unit, side_of, goal in (("when idle, of one core", "%", idle_percent, 0.7), ("processor time of an order", "ms", order_ms, 0.8)):
+            rounds = measure_in_turn(bench, f"processor, {name}", *map(side_of, systems))
+            metrics.append(Metric(name, unit, [one[-1] for one in rounds]))
+            if bench.before:
+                metrics += [Metric(f"{name}, before", unit, [other for other, _ in rounds]),
+                            Metric(f"{name} / before", "", [own / other for other, own in rounds], at_most(goal))]
+    return RowResult("processor", metrics)

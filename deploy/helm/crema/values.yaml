@@ -15,7 +15,7 @@ nodes: 1
 # Additional nodes; must be fewer than `nodes`. Changing this does not restart the others. Use this instead of `kubectl scale`.
 extraNodes: 0
 
-# The number of shards. 0 gives 24 to a cluster, which serve 3 to 12 nodes, and 3 to each microservice. Only a restore changes the number
+# The number of shards. 0 gives 24 to a cluster, which serve 3 to 12 nodes, and 1 to each microservice. Only a restore changes the number
 # later. A standalone node ignores this value.
 shards: 0
 
@@ -91,7 +91,7 @@ serviceMonitor:
   labels: {}
 
 # An added node takes over the leadership of a shard. Needs an adapter that serves crema_cluster_load as a custom metric.
-# Each microservice gets an autoscaler of its own, and `nodesMax` then applies to the gateways.
+# Each microservice gets an autoscaler of its own, which needs `shards`. `nodesMax` then applies to the gateways.
 autoscaling:
   enabled: false
   nodesMax: 5

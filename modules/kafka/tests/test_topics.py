@@ -15,6 +15,7 @@ from crema import DEADLINE_S, REPOSITORY, await_log, barrier, order_body, run, w
 from erasure import SMALL_FILES, answers_with, files_with
 from kafka_clients import address_of, listening
 from lost_changes import losing_changes
+from microservices import Microservices
 from people import People
 from samples import Sample
 from topics import Wire, array, event_lines, group_of, order, partitions, short, sized, take, text
@@ -67,6 +68,47 @@ def test_the_shipped_settings_have_the_topic_of_the_original(make_node, make_con
     consumer = make_consumer(node)
     consumer.assign(partitions(topic, count=1))
     assert [m.value() for m in take(consumer, len(lines))] == lines
+
+
+def test_a_single_partition_has_the_order_of_all_microservices_also_after_a_recovery(tmp_path, make_consumer):
+    system = Microservices(tmp_path, "preorder", {"kafka.aliases": "all=preorder/1,payments=preorder.payment/1"}, has_default_shards=True)
+    for node in system.nodes.values():
+        node.settings |= listening()
+    door, receipt = system.gateway, system.nodes["receipt"]
+
+    def reserve_and_cancel(count):
+        """Returns all events, as /events orders them."""
+        system.wait_until_whole()
+        for user in range(count):
+            assert door.delete(door.post("/preReservations", json={"userId": user + 1}).headers["Location"].removeprefix(door.base)).ok
+        barrier(door)
+        return list(event_lines(door))
+
+    with system.start():
+        consumer, payments = make_consumer(door, auto_offset_reset="error"), make_consumer(door)
+        consumer.assign(partitions("all", count=1))
+        lines = reserve_and_cancel(5)
+        assert list(consumer.list_topics("all", DEADLINE_S).topics["all"].partitions) == [0]
+        messages = take(consumer, len(lines))
+        assert [(m.offset(), m.value()) for m in messages] == list(enumerate(lines))
+        assert [dict(m.headers())["position"].rpartition(b"-")[2] for m in messages] == [b"%d" % json.loads(line)["offset"] for line in lines]
+
+        receipt.kill9()
+        payments.assign(partitions("payments", count=1))  # it needs no other microservice
+        assert sorted(json.loads(m.value())["eventType"] for m in take(payments, 10)) == ["PaymentCancelled"] * 5 + ["PaymentCreated"] * 5
+        receipt.start()
+
+        with losing_changes(receipt):
+            take(consumer, len(reserve_and_cancel(2)) - len(lines))
+            consumer.pause(consumer.assignment())
+            lines = list(event_lines(door))
+        receipt.start()
+        unread = [line for line in reserve_and_cancel(1) if line not in lines]
+        consumer.resume(consumer.assignment())
+        read = [take(consumer, 1)[0].value()]
+        while read[-1] != unread[-1]:
+            read.append(take(consumer, 1)[0].value())
+        assert [line for line in read if line not in lines] == unread
 
 
 def test_one_group_reads_several_systems_and_each_keeps_its_offsets(make_node, make_consumer):

@@ -28,20 +28,22 @@ TEST_CASE("microservices: each has its own shards after the coordination shard")
   REQUIRE(total_shards(system, 12) == 61);
   CHECK(shards_per_microservice(system, 61) == 12);
   CHECK(describe_shard(system, {0, 61}) == "the coordination shard");
-  CHECK(describe_shard(system, {12, 61}) == "shard 12 of the microservice 'customercenter'");
-  CHECK(describe_shard(system, {13, 61}) == "shard 13 of the microservice 'drink'");
+  CHECK(describe_single_shard(system, {12, 61}) == "shard 12 of the microservice 'customercenter'");
+  CHECK(describe_single_shard(system, {13, 61}) == "shard 13 of the microservice 'drink'");
+  CHECK(describe_shard(system, {13, 61}) == "the microservice 'drink'");
   CHECK(describe_unavailable(system, shard_mask(0b111'000'0), 16) == "The microservice 'drink' is unavailable.");
   CHECK(describe_unavailable(system, shard_mask(0b111'100'0), 16) ==
-        "Shard 3 of the microservice 'customercenter' and the microservice 'drink' are unavailable.");
-  CHECK(describe_shard(system, {5, 6}) == "the microservice 'sale'");
+        "The microservice 'customercenter' and the microservice 'drink' are unavailable.");
+  CHECK(describe_single_shard(system, {5, 6}) == "the microservice 'sale'");
 }
 
 TEST_CASE("microservices: an added one takes the first spare shards, whatever its name") {
   const auto system = split({}, 2, {"drink"});
   CHECK(split_text(system) == "customercenter,order,payment,sale,drink");
   REQUIRE(total_shards(system, 3) == 19);
-  CHECK(describe_shard(system, {4, 19}) == "shard 4 of the microservice 'order'");
-  CHECK(describe_shard(system, {13, 19}) == "shard 13 of the microservice 'drink'");
+  CHECK(describe_single_shard(system, {4, 19}) == "shard 4 of the microservice 'order'");
+  CHECK(describe_single_shard(system, {13, 19}) == "shard 13 of the microservice 'drink'");
+  CHECK(describe_shard(system, {16, 19}) == "a spare microservice");
   CHECK((!is_shared_shard(system, {15, 19}) && is_shared_shard(system, {16, 19})));
   CHECK_THROWS_WITH(split({"drink+sale"}, 1, {"drink"}), Catch::Contains("'drink' is named twice"));
 

@@ -111,8 +111,10 @@ function OpenHolds({ holds, more }: Holds) {
       )}
     </>
   );
-  const why = ({ rootShard }: Hold) =>
-    rootShard === undefined ? say("chainInProgress") : say("otherShard", { shard: rootShard });
+  const why = ({ state, rootShard }: Hold) => {
+    if (state === "chain in progress") return say("chainInProgress");
+    return rootShard === undefined ? say("otherMicroservice") : say("otherShard", { shard: rootShard });
+  };
   const columns: readonly Column<Hold>[] = [
     { title: say("held"), cell: ({ aggregate }) => <TraceLink to={aggregate} /> },
     { title: say("root"), cell: ({ root }) => <TraceLink to={root} /> },

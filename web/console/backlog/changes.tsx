@@ -101,7 +101,7 @@ function Outcome({ change, run, onClose }: { change: Change; run: Run; onClose: 
       {more > 0 && <p class="busy">{say("beyondLimit", { count: number(more) })}</p>}
       {failedShards.map(({ shard, outcome: is, reason }) => (
         <p key={shard} class="bad">
-          {say("failedShard", { shard, outcome: say(is), reason })}
+          {say("failedShard", { outcome: say(is), reason })}
         </p>
       ))}
       <p class="row">

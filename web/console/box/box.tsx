@@ -70,7 +70,7 @@ function Switch({ context: { name, state }, again }: { context: ContextState; ag
   );
 }
 
-// The other microservices report idle supervisors and a closed circuit for a context that is down. These are not shown.
+// Nothing is known of the actors of a context that is down, so its sections are not shown.
 function OfContext({ context, reports }: { context: ContextState; reports: Reports }) {
   const { name, state, kind } = context;
   const isDown = state === "unavailable";

@@ -7,7 +7,7 @@ import { Badge } from "../../parts/values";
 import type { Supervised } from "../answers";
 import { say } from "./texts";
 
-const tones = { running: "good", restarting: "busy", stopped: "plain" } as const;
+const tones = { running: "good", restarting: "busy", stopped: "plain", unavailable: "bad" } as const;
 
 const stateOf = ({ state = "running", running }: Supervised) => (running === false ? "stopped" : state);
 

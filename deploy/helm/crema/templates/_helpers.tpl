@@ -13,7 +13,7 @@ app.kubernetes.io/component: node
 {{- end }}
 
 {{- define "crema.shards" -}}
-{{ .Values.shards | default (empty .Values.microservices | ternary 24 3) }}
+{{ .Values.shards | default (empty .Values.microservices | ternary 24 1) }}
 {{- end }}
 
 {{/* The StatefulSets, as a JSON array: one, or the gateways and one for each microservice. `part` is empty without microservices. */}}
@@ -150,6 +150,9 @@ volumes:
 {{- fail "Several nodes know each other by certificates: make them with 'crema certs', put them into a Secret, and name it in cluster.secret (docs/operate/kubernetes.md)." }}
 {{- end }}
 {{- $shards := int (include "crema.shards" .) }}
+{{- if and .Values.microservices .Values.autoscaling.enabled (not .Values.shards) }}
+{{- fail "An autoscaler needs a shard for each node of a microservice, and the default is one. Set shards when you install, for example to 3; later only a restore changes it (docs/operate/kubernetes.md)." }}
+{{- end }}
 {{- /* Then an additional node leaves the cluster when it is stopped. Otherwise it keeps its vote for a while. */}}
 {{- $leaves := and .Values.microservices (not (index $s "cluster.replicas")) (ne (toString (index $s "cluster.removeAfterMs")) "0") }}
 {{- $taken := list }}

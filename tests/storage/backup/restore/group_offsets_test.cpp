@@ -53,14 +53,17 @@ shards restored(const auto& from, std::size_t count, const restore_target& upto 
 std::map<std::uint32_t, std::vector<std::string>> partitions_of(const shards& all, const topic& t) {
   std::map<std::uint32_t, std::vector<std::string>> found;
   const auto types = the_system().catalog();
+  std::map<std::pair<std::uint64_t, std::uint32_t>, journal_record> in_order;  // by sequence and shard
   for (std::uint32_t s = 0; s < all.size(); ++s) {
     const auto now = all[s]->read();
-    for (journal_reader log(*now, 0); const auto raw = log.next();) {
-      const auto r = decode_body(raw->sequence, raw->partition, raw->body, types);
-      for (auto left = r.events.size(); left > 0 && (!t.only_cups || r.subject.context == cups); --left)
-        found[s * t.parts + static_cast<std::uint32_t>(r.subject.id / all.size() % t.parts)].push_back(
-            std::to_string(r.subject.context) + "/" + std::to_string(r.subject.id) + " v" + std::to_string(r.version + 1 - left));
-    }
+    for (journal_reader log(*now, 0); const auto raw = log.next();)
+      in_order.emplace(std::pair(raw->sequence, s), decode_body(raw->sequence, raw->partition, raw->body, types));
+  }
+  for (const auto& [place, r] : in_order) {
+    const auto partition = t.parts == 1 ? 0 : place.second * t.parts + static_cast<std::uint32_t>(r.subject.id / all.size() % t.parts);
+    for (auto left = r.events.size(); left > 0 && (!t.only_cups || r.subject.context == cups); --left)
+      found[partition].push_back(std::to_string(r.subject.context) + "/" + std::to_string(r.subject.id) + " v" +
+                                 std::to_string(r.version + 1 - left));
   }
   return found;
 }
@@ -103,7 +106,7 @@ TEST_CASE("group offsets: given events that move to other partitions, then a gro
     restore_report report;
     data = restored(data, count, {}, &report);
     const auto after = unread(data, t);
-    CHECK(offsets_in(data).size() == count * t.parts);
+    CHECK(offsets_in(data).size() == feed::count_partitions(t.parts, count));
     REQUIRE(std::ranges::includes(after, before));
     if (lag == 0) CHECK(after.empty());
     if (after == before)
@@ -111,6 +114,21 @@ TEST_CASE("group offsets: given events that move to other partitions, then a gro
     else
       CHECK_THAT(to_text(report), Catch::Contains("it reads " + std::to_string(after.size() - before.size()) + " events again"));
   }
+}
+
+TEST_CASE("group offsets: given a single partition and a shard that has lost events, then a group misses none of the others") {
+  const auto data = restored(with_events(), 2);
+  commit(data, alias, 10);
+  const auto before = unread(data, alias);
+  data_source cut(data);
+  cut.cut.ends = {next_sequence(*data[0]->read()), 61};
+  shards one;
+  one.push_back(make_memory_store());
+  restore(cut, data_target(one), the_system(), the_history, {}, quiet);
+  const auto kept = partitions_of(one, alias).at(0);
+  const auto after = unread(one, alias);
+  CHECK(std::ranges::any_of(kept, [&](const auto& event) { return before.contains(event); }));
+  for (const auto& event : kept) CHECK((after.contains(event) || !before.contains(event)));
 }
 
 TEST_CASE("group offsets: given a shard that was recovered, then a restore keeps a group's place, also among the lost events") {

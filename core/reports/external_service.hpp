@@ -1,0 +1,31 @@
+// The status of an external service, in /actuator/calls and in health.
+#pragma once
+
+#include <cstdint>
+
+#include "core/reports/circuit_breakers.hpp"
+#include "core/reports/report.hpp"
+
+namespace crema::reports {
+
+inline constexpr std::string_view service_states[] = {"running", "stopped", "paused"};
+
+struct external_service {
+  std::string name{}, state{}, circuit{};
+  std::int64_t waiting = 0;
+  std::optional<std::int64_t> oldest_age_ms{};
+  std::optional<std::string> missing_setting{}, unauthorized{}, refusal{};
+
+  static void fields(auto&& f, auto&... r) {
+    f("name", first, r.name...);
+    f("state", worst{service_states}, r.state...);
+    f("circuit", worst{circuit_states}, r.circuit...);
+    f("waiting", sum, r.waiting...);
+    f("oldestAgeMs", highest, r.oldest_age_ms...);
+    f("missingSetting", first, r.missing_setting...);
+    f("unauthorized", first, r.unauthorized...);
+    f("refusal", first, r.refusal...);
+  }
+};
+
+}  // namespace crema::reports

@@ -1,0 +1,138 @@
+// How an operator's report is written as JSON, read back, and merged with the same report of another shard (docs/adr/0172). Pure.
+//
+// A report is a struct that lists its fields once, each with its name and its merge rule:
+//
+//   static void fields(auto&& f, auto&... r) { f("restarts", sum, r.restarts...); }
+//
+// A field that is an empty optional is left out of the JSON, and takes no part in a merge.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+namespace crema::reports {
+
+using nlohmann::json;
+
+/// Entries that belong to one shard, such as its waiting messages. A merge keeps each as it is.
+using rows = std::vector<json>;
+
+template <class T, template <class...> class Template>
+inline constexpr bool is_a = false;
+template <template <class...> class Template, class... Arguments>
+inline constexpr bool is_a<Template<Arguments...>, Template> = true;
+template <class T>
+inline constexpr bool is_plain = std::is_arithmetic_v<T> || std::is_same_v<T, std::string> || std::is_same_v<T, json>;
+
+template <class T>
+json write(const T& from) {
+  if constexpr (is_plain<T>) {
+    return json(from);
+  } else if constexpr (is_a<T, std::vector>) {
+    auto to = json::array();
+    for (const auto& item : from) to.push_back(reports::write(item));
+    return to;
+  } else if constexpr (is_a<T, std::map>) {
+    auto to = json::object();
+    for (const auto& [name, item] : from) to[name] = reports::write(item);
+    return to;
+  } else {
+    auto to = json::object();
+    const auto write_field = [&to]<class Member>(const char* name, const auto&, const Member& member) {
+      if constexpr (!is_a<Member, std::optional>)
+        to[name] = reports::write(member);
+      else if (member)
+        to[name] = reports::write(*member);
+    };
+    T::fields(write_field, from);
+    return to;
+  }
+}
+
+/// Microservices may run different versions, so an unknown field is skipped, and a missing field keeps its default.
+/// Throws json::exception for a field of another type.
+template <class T>
+T read(const json& from) {
+  if constexpr (is_plain<T>) {
+    return from.get<T>();
+  } else if constexpr (is_a<T, std::optional>) {
+    return T(std::in_place, reports::read<typename T::value_type>(from));
+  } else if constexpr (is_a<T, std::vector>) {
+    T to;
+    for (const auto& item : from) to.push_back(reports::read<typename T::value_type>(item));
+    return to;
+  } else if constexpr (is_a<T, std::map>) {
+    T to;
+    for (const auto& item : from.items()) to.emplace(item.key(), reports::read<typename T::mapped_type>(item.value()));
+    return to;
+  } else {
+    T to;
+    const auto read_field = [&from]<class Member>(const char* name, const auto&, Member& member) {
+      if (const auto at = from.find(name); at != from.end()) member = reports::read<Member>(*at);
+    };
+    T::fields(read_field, to);
+    return to;
+  }
+}
+
+// The merge rules. Each takes the field of the report so far, and that of another shard.
+
+inline constexpr auto sum = [](auto& into, const auto& other) { into += other; };
+inline constexpr auto highest = [](auto& into, const auto& other) { into = std::max(into, other); };
+inline constexpr auto lowest = [](auto& into, const auto& other) { into = std::min(into, other); };
+/// The flag is set if it is set in every shard.
+inline constexpr auto everywhere = [](bool& into, bool other) { into = into && other; };
+/// A name, a setting or an explanation. The first shard that has the field speaks for all.
+inline constexpr auto first = [](auto&, const auto&) {};
+inline constexpr auto appended = [](auto& into, const auto& other) { into.insert(into.end(), other.begin(), other.end()); };
+
+/// The worse of two states. An unknown state, of another version, is the worst.
+struct worst {
+  std::span<const std::string_view> from_well_to_bad;
+
+  void operator()(std::string& into, std::string_view other) const {
+    if (std::ranges::find(from_well_to_bad, other) > std::ranges::find(from_well_to_bad, std::string_view(into))) into = other;
+  }
+};
+
+/// Merges a report, or a part of it, by the rules of its fields.
+struct by_fields {
+  template <class Report>
+  void operator()(Report& into, const Report& other) const {
+    const auto merge_field = []<class Member>(const char*, const auto& rule, Member& own, const Member& more) {
+      if constexpr (!is_a<Member, std::optional>)
+        rule(own, more);
+      else if (own && more)
+        rule(*own, *more);
+      else if (more)
+        own = more;
+    };
+    Report::fields(merge_field, into, other);
+  }
+};
+
+/// Merges the parts that have the same name, and keeps the others.
+struct by_name {
+  template <class Part>
+  void operator()(std::vector<Part>& into, const std::vector<Part>& other) const {
+    for (const auto& part : other) {
+      const auto same = std::ranges::find(into, part.name, &Part::name);
+      same == into.end() ? into.push_back(part) : by_fields()(*same, part);
+    }
+  }
+  template <class Part>
+  void operator()(std::map<std::string, Part>& into, const std::map<std::string, Part>& other) const {
+    for (const auto& [name, part] : other)
+      if (const auto [same, is_new] = into.try_emplace(name, part); !is_new) by_fields()(same->second, part);
+  }
+};
+
+}  // namespace crema::reports
