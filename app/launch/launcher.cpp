@@ -88,9 +88,11 @@ class launcher {
     for (std::string line; std::getline(lines, line);) show(own_name, line);
   }
 
-  // Each node logs each of its connections, which would bury the rest. Its log file has all lines.
+  // Each node logs each of its connections, which would bury the rest. Its log file has all lines. The line of a notification is its
+  // delivery, so it is shown.
   void show_output(const std::string& name, std::string_view line) const {
-    const bool is_routine = has_level(line, "info ") || (exit_code_ && has_level(line, "warning "));
+    const bool is_routine = (has_level(line, "info ") && line.find(" notificationId=") == std::string_view::npos) ||
+                            (exit_code_ && has_level(line, "warning "));
     if (!is_routine || options_.settings.get_text("log.level") == "debug") show(name, line);
   }
 
