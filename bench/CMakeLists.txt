@@ -12,7 +12,12 @@ crema_bench(bulk_load behaviors actors)
 crema_bench(embedded behaviors)
 crema_link_node(embedded MODULES ${modules_of_crema})
 
-add_custom_target(bench DEPENDS bare_server backup_day bulk_load embedded)
+# tests/bench runs the row `tpcc`, so the tests build its driver.
+add_executable(tpcc_driver tpcc/main.cpp tpcc/population.cpp tpcc/terminals.cpp)
+target_link_libraries(tpcc_driver PRIVATE crema_flags)
+set_target_properties(tpcc_driver PROPERTIES UNITY_BUILD ${CREMA_UNITY} EXCLUDE_FROM_ALL $<NOT:$<BOOL:${CREMA_TESTS}>>)
+
+add_custom_target(bench DEPENDS bare_server backup_day bulk_load embedded tpcc_driver)
 
 # The allocator that crema itself is linked with.
 if(NOT CREMA_SANITIZE)

@@ -30,6 +30,9 @@ def options_of(arguments):
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a Crema setting for every row")
     parser.add_argument("--before", type=pathlib.Path, metavar="PROGRAM",
                         help="another build to compare with: a crema for count, isolation, recover, restore and scale, or a cafe for reconcile")
+    parser.add_argument("--layout", choices=("process", "cluster", "microservices"), default="process",
+                        help="for tpcc: Crema as one process, on three nodes, or as microservices")
+    parser.add_argument("--serializable", action="store_true", help="for tpcc: PostgreSQL at SERIALIZABLE, in place of READ COMMITTED")
     options = parser.parse_args(arguments)
     if options.before and not options.before.is_file():
         parser.error(f"--before: there is no file {options.before}")
@@ -54,7 +57,7 @@ def run_row(bench, row):
 def main(arguments):
     options = options_of(arguments)
     bench = Bench(options.rounds, options.seconds, options.scale, options.directory, dict(s.split("=", 1) for s in options.set),
-                  options.before and options.before.resolve())
+                  options.before and options.before.resolve(), options.layout, options.serializable)
     bench.directory.mkdir(parents=True, exist_ok=True)
     measured_on = machine.describe(bench.directory)
     results = [run_row(bench, row) for row in options.rows or ROWS]

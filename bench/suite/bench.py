@@ -8,13 +8,14 @@ import crema
 
 class Bench:
     """rounds, seconds: per measurement. scale: the size factor for large rows. directory: for data, on the disk to be measured.
-    before: another build that rows compare with, or None."""
+    before: another build that rows compare with, or None. layout, is_serializable: the options of the row `tpcc`."""
 
-    def __init__(self, rounds, seconds, scale, directory, settings=None, before=None):
+    def __init__(self, rounds, seconds, scale, directory, settings=None, before=None, layout="process", is_serializable=False):
         self.rounds, self.seconds, self.scale = rounds, seconds, scale
         self.directory = pathlib.Path(directory).resolve()
         self.settings = dict(settings or {})
         self.before = before
+        self.layout, self.is_serializable = layout, is_serializable
 
     @property
     def warm_up_s(self):

@@ -1,9 +1,10 @@
 """The rows by name, in the order of the table. Each takes a Bench and gives a RowResult."""
 
 from suite.rows import (backup, cluster, count, embedded, feed, growth, isolation, kafka, lone, microservices, post, ready, reconcile,
-                        recover, restore, rival, scale, transactions)
+                        recover, restore, rival, scale, tpcc, transactions)
 
 ROWS = {
+    "tpcc": tpcc.measure,
     "post": post.measure,
     "rival": rival.measure,
     "embedded": embedded.measure,
