@@ -14,6 +14,7 @@
 #include <crema/text.hpp>
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
+#include "core/encoding/plain_ascii.hpp"
 #include "core/values/currency_codes.hpp"
 #include "core/values/nested.hpp"
 
@@ -152,6 +153,7 @@ result<scalar> read_literal(const field_spec& f, std::string_view text) {
 }
 
 result<scalar> read_text(const field_spec& f, std::string_view text) {
+  if (text.size() <= f.max_length && plain_ascii_prefix(text) == text.size()) return scalar(text);  // the fast path
   if (!is_utf8(text)) return malformed(must(f, "be UTF-8."), std::string(f.name));
   if (const auto length = character_count(text); length > f.max_length) return wrong_length(f, length);
   if (std::ranges::any_of(text, is_control)) return unacceptable(f, "not contain control characters other than tab and newline");
@@ -178,6 +180,7 @@ result<scalar> form_of(const field_spec& f, const json_node& j, std::string& scr
 
 std::optional<rejection> beyond_limits(const field_spec& f, const scalar& s) {
   if (const auto* t = std::get_if<std::string_view>(&s)) {
+    if (t->size() <= f.max_length && (t->size() + 3) / 4 >= f.min_length) return std::nullopt;  // a character has one to four bytes
     if (const auto length = character_count(*t); length < f.min_length || length > f.max_length) return wrong_length(f, length);
   } else if (const auto* d = std::get_if<decimal>(&s)) {
     if (*d < decimal{f.min} || *d > decimal{f.max}) return out_of_range(f);
