@@ -29,6 +29,10 @@ constexpr std::size_t full_bytes = 32U << 10U;
 constexpr std::size_t packed_from_bytes = 512;  // also a single chain: its records share ids, trace context and most fields
 constexpr std::size_t unpacked_bytes_max = 1U << 30U;
 constexpr int records_level = -1;  // the best without entropy coding of literals; faster ones pass over many repeated ids
+// Texts that do not repeat, such as the names and addresses of an import, shrink only by entropy coding. That takes too long for each
+// commit, so it is used for a large block that has kept more than 60 % of its size.
+constexpr int text_level = 1;
+constexpr std::size_t entropy_coded_from_bytes = 8U << 10U;
 
 [[noreturn]] void refuse(std::uint64_t first, const std::string& why) {
   throw storage_error(storage_errc::corrupt, "the journal's entry at offset " + std::to_string(first) + " cannot be read: " + why +
@@ -40,7 +44,11 @@ std::string packed(std::string_view records) {
   // One context per thread, reused: it is larger than the data that it compresses.
   thread_local const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> packer(ZSTD_createCCtx(), &ZSTD_freeCCtx);
   std::string out(1 + ZSTD_compressBound(records.size()), zstd);
-  const auto size = ZSTD_compressCCtx(packer.get(), out.data() + 1, out.size() - 1, records.data(), records.size(), records_level);
+  const auto pack = [&](int level) {
+    return ZSTD_compressCCtx(packer.get(), out.data() + 1, out.size() - 1, records.data(), records.size(), level);
+  };
+  auto size = pack(records_level);
+  if (records.size() >= entropy_coded_from_bytes && size > records.size() * 3 / 5) size = pack(text_level);
   if (ZSTD_isError(size) != 0U || size >= records.size()) return {};
   out.resize(1 + size);
   return out;

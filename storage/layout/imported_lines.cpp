@@ -35,7 +35,8 @@ bool imported_lines::contains(const snapshot& now, const idempotency_key& line) 
 }
 
 void imported_lines::add(transaction& tx, std::span<idempotency_key> lines) {
-  std::ranges::sort(lines, {}, block_of_line);
+  // Lines commit almost in the order of their file, so the lines of a block are nearly always adjacent.
+  if (!std::ranges::is_sorted(lines, {}, block_of_line)) std::ranges::sort(lines, {}, block_of_line);
   for (auto line = lines.begin(); line != lines.end();) {
     const auto block = block_of_line(*line);
     const auto bits_key = line_block_key(line_bits_prefix, block), sum_key = line_block_key(line_checksums_prefix, block);

@@ -1,6 +1,7 @@
 // The storage port on LMDB's transactions and cursors. environment.hpp has the handles and guards.
 #include "storage/kv/lmdb/lmdb_store.hpp"
 
+#include <algorithm>
 #include <array>
 #include <mutex>
 #include <stdexcept>
@@ -12,6 +13,7 @@
 #include "storage/kv/lmdb/data_file.hpp"
 #include "storage/kv/lmdb/environment.hpp"
 #include "storage/kv/lmdb/page_check.hpp"
+#include "storage/kv/lmdb/page_tail.hpp"
 #include "storage/write_set.hpp"
 
 namespace crema::storage {
@@ -66,6 +68,7 @@ class lmdb_cursor : public cursor {
   }
   std::string_view key() const override { return to_view(key_); }
   std::string_view value() const override { return checked(key(), stored()); }
+  bool is_of(table t) const noexcept { return t == table_; }
 
  protected:
   enum class place { before_first, on_entry, at_end };
@@ -196,9 +199,9 @@ class lmdb_transaction final : public transaction {
   lmdb_transaction(const lmdb_transaction&) = delete;
   lmdb_transaction& operator=(const lmdb_transaction&) = delete;
 
-  std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(live(), *env_, t, key); }
-  std::unique_ptr<cursor> open(table t) const override { return std::make_unique<writing_cursor>(live(), *env_, t, cursors_); }
-  std::uint64_t count(table t) const override { return count_in(live(), env_->dbi(t)); }
+  std::optional<std::string_view> get(table t, std::string_view key) const override { return get_from(whole(), *env_, t, key); }
+  std::unique_ptr<cursor> open(table t) const override { return std::make_unique<writing_cursor>(whole(), *env_, t, cursors_); }
+  std::uint64_t count(table t) const override { return count_in(whole(), env_->dbi(t)); }
 
   void put(table t, std::string_view key, std::string_view value) override { put(t, key, value, t == table::journal); }
   /// Appending fills pages instead of splitting them.
@@ -206,16 +209,21 @@ class lmdb_transaction final : public transaction {
     if (!is_valid_key(key)) throw_invalid_key(key);
     if (committed_ != nullptr) append_change(changes_, {t, key, value});
     append_check(t, key, value, written_);
+    auto* const writer = writer_of(t);
+    tail_.before_put(t, key, written_.size());
     auto k = to_val(key);
     auto v = to_val(written_);
-    const int appended = is_probably_last ? mdb_cursor_put(writer_of(t), &k, &v, MDB_APPEND) : MDB_KEYEXIST;
-    done(appended == MDB_KEYEXIST ? mdb_cursor_put(writer_of(t), &k, &v, 0) : appended, "write");
+    const int appended = is_probably_last ? mdb_cursor_put(writer, &k, &v, MDB_APPEND) : MDB_KEYEXIST;
+    done(appended == MDB_KEYEXIST ? mdb_cursor_put(writer, &k, &v, 0) : appended, "write");
+    const auto reads_table = [t](const writing_cursor* c) { return c->is_of(t); };
+    if (!is_probably_last && std::ranges::none_of(cursors_.all, reads_table)) tail_.take_out(*env_, writer);
   }
   void erase(table t, std::string_view key) override {
     if (!is_valid_key(key)) return;
     if (committed_ != nullptr) append_change(changes_, {t, key, std::nullopt});
     auto k = to_val(key);
     auto* const at = writer_of(t);
+    tail_.put_back();
     const int rc = mdb_cursor_get(at, &k, nullptr, MDB_SET);
     if (rc == MDB_NOTFOUND) return;
     check(rc, "erase");
@@ -224,6 +232,7 @@ class lmdb_transaction final : public transaction {
   void commit() override {
     auto* txn = live();
     if (failed_ != 0) check(failed_, "commit after a failed write");
+    tail_.put_back();
     close_cursors();
     txn_ = nullptr;
     const auto turn = std::move(turn_);
@@ -235,6 +244,12 @@ class lmdb_transaction final : public transaction {
   MDB_txn* live() const {
     if (txn_ == nullptr) throw std::logic_error("a transaction is used after its end");
     return txn_;
+  }
+  // The transaction with all its entries, for a read.
+  MDB_txn* whole() const {
+    auto* const txn = live();
+    tail_.put_back();
+    return txn;
   }
   void done(int rc, const char* doing) {
     ++cursors_.changes;
@@ -261,6 +276,7 @@ class lmdb_transaction final : public transaction {
   wire::writer changes_;  // for committed_
   std::array<MDB_cursor*, table_count> writers_{};
   mutable open_cursors cursors_;  // opening a cursor changes nothing that a caller can see
+  mutable page_tail tail_;        // nor does putting it back
   std::string written_;           // the value last put, with its check; kept for its memory
   int failed_ = 0;                // LMDB's first error in this transaction: it cannot be committed any more
 };

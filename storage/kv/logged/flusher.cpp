@@ -16,30 +16,12 @@ layers in_memory::as_published() const {
 }
 
 // The last version of each key, in the order of the keys: a page that has several of them is written once.
-//
-// A collection grows in the middle of its table, where LMDB splits a full page into halves, and the left one never gets another row. So
-// four of nine rows come in a second pass, which fills those halves to nine tenths.
 void flush_to_store(store& into, const layer& what, const state_position& place) {
   const auto tx = into.write();
-  std::vector<change> later;
-  const auto second_pass = [&] {
-    for (const auto& c : later) apply_change(*tx, c);
-    later.clear();
-  };
   for (std::size_t i = 0; i < table_count; ++i) {
     const auto t = static_cast<table>(i);
-    const bool has_rows = t == table::state || t == table::views;
     memtable_walk at(what.changes->of(t), what.number);
-    std::size_t n = 0;
-    for (at.seek({}); at.there(); at.next(), ++n) {
-      const change c{t, at.key(), at.value()};
-      if (has_rows && n % 9 % 2 == 1)
-        later.push_back(c);
-      else
-        apply_change(*tx, c);
-      if (later.size() == 1024) second_pass();  // while their pages are in the processor's cache
-    }
-    second_pass();
+    for (at.seek({}); at.there(); at.next()) apply_change(*tx, {t, at.key(), at.value()});
   }
   put_state_position(*tx, place);
   tx->commit();

@@ -1,6 +1,7 @@
 #include "storage/journal/stored_journal.hpp"
 
 #include <catch2/catch.hpp>
+#include <random>
 #include <vector>
 
 #include "storage/store.hpp"
@@ -160,6 +161,16 @@ TEST_CASE("block: a seek goes to the record that holds an offset, and the chain 
   REQUIRE(r);
   CHECK(r->sequence == sequence);
   CHECK(r->intact());
+}
+
+TEST_CASE("journal block: a large block of texts that do not repeat is entropy coded") {
+  std::mt19937 random(171);
+  std::string letters(16'000, 'a');
+  for (auto& c : letters) c = static_cast<char>('a' + random() % 26);
+  const std::vector records{record(1, 0, letters)};
+  const auto block = block_of(records);
+  CHECK(block.value.size() < letters.size() * 2 / 3);
+  check_same(block, records);
 }
 
 }  // namespace crema::storage::journal_block_test

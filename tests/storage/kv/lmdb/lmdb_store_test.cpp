@@ -8,6 +8,8 @@
 #include <catch2/catch.hpp>
 #include <csignal>
 #include <fstream>
+#include <map>
+#include <random>
 #include <thread>
 #include <vector>
 
@@ -294,6 +296,48 @@ TEST_CASE("lmdb: trim gives the pages that were read back to the system") {
   s->trim();
   CHECK(resident_kb(d.path / "data.mdb") < 500);
   CHECK(now->get(table::state, "key 1")->size() == 50'000);
+}
+
+TEST_CASE("lmdb: given long runs of new keys between old keys, then each read and each commit still has the entries behind a run") {
+  temporary_directory d;
+  const auto s = open_lmdb(d.path);
+  std::mt19937 random(171);
+  std::map<std::string, std::string> committed;
+  const auto all_in = [](const snapshot& now) {
+    std::map<std::string, std::string> all;
+    for (const auto at = now.open(table::state); at->next();) all.emplace(at->key(), at->value());
+    return all;
+  };
+  int number = 100'000;
+  for (int round = 0; round < 120; ++round) {
+    auto expected = committed;
+    const auto tx = s->write();
+    const auto put = [&](const std::string& key) { tx->put(table::state, key, expected[key] = key + std::string(random() % 400, 'x')); };
+    for (int run = 0; run < 2; ++run) {
+      const auto collection = std::to_string(random() % 8);
+      for (int i = 0; i < 30; ++i) put(collection + std::to_string(++number));
+      const auto behind = expected.upper_bound(collection + std::to_string(number));
+      if (behind == expected.end()) continue;
+      const auto key = behind->first;
+      switch (random() % 7) {
+        case 0: REQUIRE(tx->get(table::state, key) == behind->second); break;
+        case 1: REQUIRE(tx->count(table::state) == expected.size()); break;
+        case 2: REQUIRE((all_in(*tx) == expected)); break;
+        case 3: put(key); break;
+        case 4:
+          tx->erase(table::state, key);
+          expected.erase(key);
+          break;
+        case 5: tx->put(table::views, key, "another table"); break;
+        default: break;
+      }
+    }
+    if (random() % 5 == 0) continue;  // aborts
+    tx->commit();
+    committed = std::move(expected);
+    REQUIRE(s->read()->count(table::state) == committed.size());
+  }
+  CHECK((all_in(*s->read()) == committed));
 }
 
 }  // namespace crema::storage::lmdb_store_test

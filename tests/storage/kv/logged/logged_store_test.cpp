@@ -21,6 +21,7 @@
 #include "storage/kv/log/write_ahead_log.hpp"
 #include "storage/kv/logged/flusher.hpp"
 #include "storage/kv/memory/memory_store.hpp"
+#include "storage/kv/packed/packed_store.hpp"
 #include "storage/layout/layout.hpp"
 #include "storage/node_store.hpp"
 #include "storage/write_set.hpp"
@@ -566,19 +567,23 @@ TEST_CASE("logged: given the stream of a replica that was killed, then it is rep
   CHECK_FALSE(fs::exists(b.log));
 }
 
-TEST_CASE("logged: collections that grow side by side fill their pages to four fifths at least") {
+TEST_CASE("logged: collections that grow side by side fill their pages to three quarters at least, with small or large rows") {
+  const auto where = GENERATE(table::state, table::views);
+  const std::uint64_t row_bytes = GENERATE(60U, 330U, 480U);
   const crema::tests::temporary_directory data;
-  const auto state = open_lmdb(data.path, {});
-  constexpr std::uint64_t flushes = 4, rows = 5000, stored_bytes = 84;  // including key, checksum and LMDB overhead
+  const auto state = make_packed_store(open_lmdb(data.path, {}));
+  const std::uint64_t flushes = 4, stored_bytes = row_bytes + 24, rows = 420'000 / stored_bytes;  // with key, checksum and LMDB overhead
   for (std::uint64_t flush = 0; flush < flushes; ++flush) {
     memtable m(flush);
+    m.insert(table::index, "key " + std::to_string(flush), "", flush + 1);
     for (std::uint16_t collection = 0; collection < 3; ++collection)
       for (std::uint64_t id = 0; id < rows; ++id)
-        m.insert(table::state, row_key({false, stored_id{collection}}, flush * rows + id), std::string(60, 'x'), flush + 1);
+        m.insert(where, row_key({false, stored_id{collection}}, flush * rows + id), std::string(row_bytes, 'x'), flush + 1);
     flush_to_store(*state, {&m, flush + 1}, {1, flush + 1, false});
   }
-  CHECK(state->read()->count(table::state) == 3 * flushes * rows);
-  CHECK(state->usage().bytes_used < 3 * flushes * rows * stored_bytes * 5 / 4);
+  CHECK(state->read()->count(where) == 3 * flushes * rows);
+  const auto fill = static_cast<double>(3 * flushes * rows * stored_bytes) / static_cast<double>(state->usage().bytes_used);
+  CHECK(fill > (row_bytes < 100 ? 0.9 : 0.75));
 }
 
 }  // namespace crema::storage::logged_store_test

@@ -1,0 +1,82 @@
+#include "storage/kv/lmdb/page_tail.hpp"
+
+#include <cstdint>
+#include <memory>
+
+#include "storage/kv/lmdb/data_file.hpp"
+#include "storage/kv/lmdb/environment.hpp"
+
+namespace crema::storage {
+
+void page_tail::before_put(table t, std::string_view key, std::size_t value_bytes) {
+  if (!taken_.empty() && (t != table_ || key >= taken_.front().first)) put_back();
+  if (bytes_ == 0 || t != table_ || key <= last_key_) {
+    table_ = t;
+    first_key_ = key;
+    bytes_ = 0;
+  }
+  last_key_ = key;
+  bytes_ += key.size() + value_bytes;
+}
+
+// It waits for a page of new entries. LMDB would merge a page that has too few entries without its tail.
+void page_tail::take_out(environment& env, MDB_cursor* writer) {
+  if (!taken_.empty() || bytes_ < env.page_bytes()) return;
+  bytes_ = 0;
+  writer_ = writer;
+  for (auto& key : committed_keys(env)) {
+    auto k = to_val(key);
+    MDB_val v{};
+    const int rc = mdb_cursor_get(writer, &k, &v, MDB_SET);
+    if (rc == MDB_NOTFOUND) continue;  // this transaction has erased it
+    check(rc, "write");
+    taken_.emplace_back(std::move(key), to_view(v));
+    check(mdb_cursor_del(writer, 0), "write");
+  }
+}
+
+void page_tail::put_back() {
+  for (const auto& [key, value] : taken_) {
+    auto k = to_val(key);
+    auto v = to_val(value);
+    check(mdb_cursor_put(writer_, &k, &v, 0), "write");
+  }
+  taken_.clear();
+}
+
+// The keys of the tail; none if the latest puts were not between two adjacent old keys. LMDB does not tell where a page ends. But a reader
+// gets each key from the mapped file, so the key's address tells its page.
+std::vector<std::string> page_tail::committed_keys(environment& env) const try {
+  const auto release = [&env](MDB_txn* txn) { env.release_reader(txn); };
+  const std::unique_ptr<MDB_txn, decltype(release)> reader(env.acquire_reader(), release);
+  MDB_cursor* opened = nullptr;
+  check(mdb_cursor_open(reader.get(), env.dbi(table_), &opened), "open a cursor");
+  const std::unique_ptr<MDB_cursor, decltype(&mdb_cursor_close)> at(opened, &mdb_cursor_close);
+
+  auto k = to_val(first_key_);
+  MDB_val v{};
+  const auto moves = [&](MDB_cursor_op op) {
+    const int rc = mdb_cursor_get(at.get(), &k, &v, op);
+    if (rc != MDB_NOTFOUND) check(rc, "advance a cursor");
+    return rc == 0;
+  };
+  const auto page = [&] { return reinterpret_cast<std::uintptr_t>(k.mv_data) / env.page_bytes(); };
+  if (!moves(MDB_SET_RANGE) || to_view(k) <= last_key_) return {};
+  // The new keys go to the page of the key before them, or to the first page.
+  const bool has_key_before = moves(MDB_PREV);
+  if (!has_key_before) moves(MDB_FIRST);
+  const auto own_page = page();
+
+  std::vector<std::string> keys;
+  std::size_t bytes = 0;
+  for (bool there = !has_key_before || moves(MDB_NEXT); there && page() == own_page; there = moves(MDB_NEXT)) {
+    if (bytes += v.mv_size; bytes > env.page_bytes()) return {};  // large values would cost more to move than a page saves
+    (void)checked_value(table_, to_view(k), to_view(v), env.name_entry());
+    keys.emplace_back(to_view(k));
+  }
+  return keys;
+} catch (const storage_error&) {
+  return {};  // A damaged entry must stay where it is. Neither that nor a lack of readers may fail the write.
+}
+
+}  // namespace crema::storage
