@@ -8,7 +8,6 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <ostream>
-#include <thread>
 #include <utility>
 
 #include <crema/text.hpp>
@@ -101,8 +100,9 @@ class finished_lines {
 
 class file_import {
  public:
-  file_import(const remote& node, const std::filesystem::path& file, std::string name, std::ostream& progress)
+  file_import(const remote& node, const std::filesystem::path& file, std::string name, std::ostream& progress, const import_clock& clock)
       : node_(node),
+        clock_(clock),
         file_(file),
         name_(std::move(name)),
         target_("/actuator/imports/" + encoded(name_)),
@@ -160,8 +160,6 @@ class file_import {
   }
 
  private:
-  using clock = std::chrono::steady_clock;
-
   static constexpr std::uint64_t batch_commands_max = 4096;
   // Enough for a batch in which every line waits for the commit of the line before it.
   static constexpr std::chrono::seconds batch_time_limit{600};
@@ -183,7 +181,7 @@ class file_import {
   }
 
   bool is_time_to_report() {
-    const auto now = clock::now();
+    const auto now = clock_.now();
     if (now < next_report_) return false;
     next_report_ = now + report_every;
     return true;
@@ -192,7 +190,7 @@ class file_import {
   // A batch that is sent again changes nothing twice, so every doubt is resolved by a retry.
   void send_batch(std::uint64_t first, const std::string& lines) {
     auto pause = pause_min;
-    for (auto give_up_at = clock::now() + patience;; pause = std::min(2 * pause, pause_max)) {
+    for (auto give_up_at = clock_.now() + patience;; pause = std::min(2 * pause, pause_max)) {
       const auto outcome = post(first, lines);
       const auto& stopped = member_at(outcome, "stopped");
       if (stopped.is_null()) return;
@@ -201,12 +199,12 @@ class file_import {
         throw command_failed(why + "\nAll earlier lines are imported, and perhaps some later ones. Correct this line, or make it empty. " +
                              how_to_resume);
       if (outcome.value("imported", 0) > 0) {
-        give_up_at = clock::now() + patience;
+        give_up_at = clock_.now() + patience;
         pause = pause_min;
       }
-      if (clock::now() >= give_up_at) throw command_failed(why + "\n" + how_to_resume);
+      if (clock_.now() >= give_up_at) throw command_failed(why + "\n" + how_to_resume);
       if (is_time_to_report()) progress_ << "Trying again: " << why << std::endl;
-      std::this_thread::sleep_for(pause);
+      clock_.sleep(pause);
     }
   }
 
@@ -219,18 +217,19 @@ class file_import {
   } catch (const unreachable& e) { throw unreachable(e.what() + std::string("\n") + how_to_resume); }
 
   const remote& node_;
+  const import_clock& clock_;
   const std::filesystem::path& file_;
   const std::string name_, target_;
   std::ostream& progress_;
   finished_lines finished_;
   std::uint64_t total_ = 0, done_before_ = 0, sent_ = 0;  // lines that have a command
-  clock::time_point next_report_ = clock::now() + report_every;
+  std::chrono::steady_clock::time_point next_report_ = clock_.now() + report_every;
 };
 
 }  // namespace
 
 int import_file(const remote& node, const std::vector<system_declaration>& systems, const std::filesystem::path& file, std::string name,
-                std::ostream& progress) {
+                std::ostream& progress, const import_clock& clock) {
   if (!std::filesystem::is_regular_file(file))
     throw usage_error(file.string() + " is not a regular file. An import reads its lines twice, so write them to a file first.");
   if (name.empty()) name = file.filename().string();
@@ -240,7 +239,7 @@ int import_file(const remote& node, const std::vector<system_declaration>& syste
   const auto system = std::ranges::find(systems, served, &system_declaration::name);
   if (system == systems.end())
     throw command_failed("The node serves " + in_quotes(served) + ", which this program does not declare. Use the node's own program.");
-  file_import all(node, file, std::move(name), progress);
+  file_import all(node, file, std::move(name), progress, clock);
   all.check(*system);
   return all.send();
 }
