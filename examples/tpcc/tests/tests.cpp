@@ -1,4 +1,4 @@
-// Run it in the folder of the example, where it finds tests/start.jsonl.
+// Run it in the folder of the example, because the path of the start file is relative.
 #include <fstream>
 #include <set>
 #include <sstream>
