@@ -14,7 +14,6 @@
 #include <crema/text.hpp>
 #include "core/base/text/text.hpp"
 #include "core/encoding/json.hpp"
-#include "core/encoding/plain_ascii.hpp"
 #include "core/values/currency_codes.hpp"
 #include "core/values/nested.hpp"
 
@@ -153,7 +152,8 @@ result<scalar> read_literal(const field_spec& f, std::string_view text) {
 }
 
 result<scalar> read_text(const field_spec& f, std::string_view text) {
-  if (text.size() <= f.max_length && plain_ascii_prefix(text) == text.size()) return scalar(text);  // the fast path
+  const auto is_plain_ascii = [](char c) { return c >= 0x20 && c < 0x7F; };  // most text is, and needs no decoding
+  if (text.size() <= f.max_length && std::ranges::all_of(text, is_plain_ascii)) return scalar(text);
   if (!is_utf8(text)) return malformed(must(f, "be UTF-8."), std::string(f.name));
   if (const auto length = character_count(text); length > f.max_length) return wrong_length(f, length);
   if (std::ranges::any_of(text, is_control)) return unacceptable(f, "not contain control characters other than tab and newline");

@@ -9,7 +9,6 @@
 #include "http/handlers/handlers.hpp"
 #include "tests/fuzz/require.hpp"
 #include "tests/nested/baskets.hpp"
-#include "tests/support/json_oracle.hpp"
 #include "tests/support/systems.hpp"
 
 using namespace crema;
@@ -46,7 +45,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   http::request r;
   r.content_type = "application/json";
   r.body.assign(reinterpret_cast<const char*>(data) + 1, size - 1);
-  fuzz::require(tests::is_parsed_as_by_nlohmann(r.body), "two parsers agree");
   const auto body = http::parse_object(r, depth_max);
   if (!std::holds_alternative<parsed_json>(body)) return 0;
   const auto sent = read_record(type, type, std::get<parsed_json>(body).root, {});

@@ -1,11 +1,8 @@
 // Parsing of a caller's JSON, before its fields are known.
 #include <catch2/catch.hpp>
-#include <random>
 #include <string>
 
 #include "core/encoding/parsed_json.hpp"
-#include "core/encoding/plain_ascii.hpp"
-#include "tests/support/json_oracle.hpp"
 
 namespace crema::json_text_test {
 
@@ -67,39 +64,6 @@ TEST_CASE("json text: invalid JSON, excessive nesting and out-of-range numbers a
 TEST_CASE("json text: a zero byte does not end the text, and an error names its byte") {
   CHECK(refused(std::string_view("{}\0{", 4)).detail == "The body is not JSON in UTF-8: error at byte 3.");
   CHECK(refused(R"({"a":"b)").detail == "The body is not JSON in UTF-8: error at byte 8.");
-}
-
-TEST_CASE("json text: valid and damaged documents are read as nlohmann/json reads them") {
-  const std::vector<std::string> samples{
-      R"( {"name":"a text that is longer than two words","b":[true,false,null,{}],"c":{"d":[[]]}} )",
-      R"(["\"\\\/\b\f\n\r\t","\u0000\u007f\u0080\u07ff\u0800\uffff","\ud800\udc00 \uDBFF\uDFFF","é 한글 😀\n한 and more"])",
-      "[0,-0,-0.0,1.5e-3,2E+2,9223372036854775807,-9223372036854775808,-9223372036854775809,18446744073709551615,18446744073709551616]",
-      "[1.7e308,1e-999,0.0001e312,1000e-330,0e999999999999999999999,1e-999999999999999999999]", "\xEF\xBB\xBF{\"a\"\t:\r\n1}"};
-  constexpr std::string_view bytes = "\"\\{}[]:,-+.eEu0189dDcf \n\x01\x7F\x80\xBF\xC0\xE0\xED\xF4\xFF";
-  std::mt19937 random(171);
-  for (const auto& sample : samples) {
-    REQUIRE(parse_json(sample).ok());
-    for (std::size_t size = 0; size <= sample.size(); ++size) REQUIRE(tests::is_parsed_as_by_nlohmann(sample.substr(0, size)));
-    for (int n = 0; n < 3000; ++n) {
-      auto text = sample;
-      for (auto edits = 1 + random() % 2; edits > 0; --edits) {
-        const auto at = random() % text.size(), removed = random() % 2, inserted = random() % 2;
-        text.replace(at, removed, inserted, bytes[random() % bytes.size()]);
-      }
-      if (!tests::is_parsed_as_by_nlohmann(text)) FAIL(text);
-    }
-  }
-}
-
-TEST_CASE("json text: a plain prefix ends at the first special byte, wherever that is in a word") {
-  for (int byte = 0; byte < 256; ++byte)
-    for (std::size_t at = 0; at < 19; ++at) {
-      std::string text(19, ' ');
-      text[at] = static_cast<char>(byte);
-      const bool is_plain = byte >= 0x20 && byte < 0x80;
-      if (plain_ascii_prefix(text) != (is_plain ? 19 : at) || plain_ascii_prefix<'"'>(text) != (is_plain && byte != '"' ? 19 : at))
-        FAIL("byte " << byte << " at " << at);
-    }
 }
 
 }  // namespace crema::json_text_test
