@@ -56,7 +56,7 @@ class shop {
   }
   ~shop() {
     broken_context = {};
-    auto& senders = process::sender_quarantine::of_process();
+    auto& senders = crema::process::sender_quarantine::of_process();
     for (const auto& r : senders.refusals(senders.steady_ms())) senders.lift({r.sender}, senders.steady_ms());
   }
 
@@ -154,7 +154,7 @@ TEST_CASE("senders: a failure counts against its sender only if no stored data w
   REQUIRE(s.order("eve", "01022220000") == 201);
   broken_context = context;
   const unsigned failed = context == "drink" ? 201 : 500;
-  for (std::size_t i = 0; i <= process::sender_quarantine::exceptions_max; ++i) {
+  for (std::size_t i = 0; i <= crema::process::sender_quarantine::exceptions_max; ++i) {
     CHECK(s.order("kim of " + suffix, "01022220000") == failed);
     CHECK(s.order("ann of " + suffix, "0103333000" + std::to_string(i)) == failed);
   }
