@@ -37,8 +37,11 @@ struct open_bill_forever : command<"open_bill_forever", total> {};
 struct charge : state<"charge", total> {};
 struct charged : event<"Charged", total> {};
 struct add_charge : command<"add_charge", total> {};
+struct add_charge_forever : command<"add_charge_forever"> {};
+/// Asks the charge 1 for `add_charge_forever`.
+struct charge_forever : command<"charge_forever"> {};
 struct show_charge : command<"show_charge"> {};
-/// Moves the total from one of the charges 1 and 2 to the other. With a total of 0, the rule of the charge never returns.
+/// Moves the total from one of the charges 1 and 2 to the other.
 struct move_charge : command<"move_charge", total> {};
 /// Answers with the sum of the charges 1 and 2.
 struct sum_charges : command<"sum_charges"> {};
@@ -61,18 +64,20 @@ result<outcome> decide(const bill&, const sum_charges&, const given& g) {
   return record_event<bill_opened>(total{both.at(0).total + both.at(1).total});
 }
 result<outcome> decide(const charge& s, const show_charge&, const given&) { return nothing().answering<charged>(s); }
-result<outcome> decide(const charge& s, const add_charge& c, const given&) {
-  while (c.total == 0) std::this_thread::sleep_for(patience);
-  return record_event<charged>(total{s.total + c.total});
+result<outcome> decide(const charge& s, const add_charge& c, const given&) { return record_event<charged>(total{s.total + c.total}); }
+result<outcome> decide(const bill&, const charge_forever&, const given&) { return ask(add_charge_forever{}).at(1); }
+result<outcome> decide(const charge&, const add_charge_forever&, const given& g) {
+  while (g.exists) std::this_thread::sleep_for(patience);
+  return nothing();
 }
 
 system_declaration billing() {
   system_builder s("billing");
   s.context<bill>("bill", "bill", "bills")
-      .handles<open_bill, open_bill_forever, move_charge, sum_charges>()
+      .handles<open_bill, open_bill_forever, move_charge, sum_charges, charge_forever>()
       .records<bill_opened>()
-      .asks<add_charge, show_charge>();
-  s.context<charge>("charge", "charge", "charges").handles<add_charge, show_charge>().records<charged>();
+      .asks<add_charge, show_charge, add_charge_forever>();
+  s.context<charge>("charge", "charge", "charges").handles<add_charge, show_charge, add_charge_forever>().records<charged>();
   return std::move(s).build();
 }
 
@@ -269,9 +274,10 @@ TEST_CASE("threads: given a rule that never returns in a batch of asks, then the
   process::watchdog::configure({std::chrono::milliseconds(100)});
   running_node n(directory.path, billing(), {});
   for (int i = 0; i < 2; ++i) REQUIRE_FALSE(n.ask("bill", {}, compose<open_bill>(total{1000})).refused);
-  CHECK(n.ask("bill", {}, compose<move_charge>(total{0})).refused);
+  CHECK(n.ask("bill", {}, charge_forever{}).refused);
   running_node::until([&] { return !n.node->dead_letters({}).empty(); });
-  CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(), Catch::Contains("add_charge of charge/1 did not return"));
+  CHECK_THAT(n.node->dead_letters({}).at(0).at("error").get<std::string>(),
+             Catch::Contains("add_charge_forever of charge/1 did not return"));
   CHECK_FALSE(n.ask("bill", {}, compose<move_charge>(total{5})).refused);
   process::watchdog::configure({});
 }

@@ -144,8 +144,8 @@ def test_a_killed_microservice_has_no_process_and_the_command_line_names_it(tmp_
         assert sorted(running) == ["customercenter", "drink", "none", "order", "payment"]
         url, token = management_api(tmp_path)
         status = run("cluster", "status", "--url", url, "--token", token).stdout
-        assert re.findall(r"^(\w+) +(UP|DOWN) +\1 +(\d+), \d+, \d+ +\1$", status, re.MULTILINE) == [
-            ("customercenter", "UP", "1"), ("drink", "UP", "4"), ("order", "UP", "7"), ("payment", "UP", "10"), ("sale", "DOWN", "13")], status
+        assert re.findall(r"^(\w+) +(UP|DOWN) +\1 +(\d+) +\1$", status, re.MULTILINE) == [
+            ("customercenter", "UP", "1"), ("drink", "UP", "2"), ("order", "UP", "3"), ("payment", "UP", "4"), ("sale", "DOWN", "5")], status
         assert re.search("^node +microservice +role", status, re.MULTILINE) and re.search("^drink +drink +leads", status, re.MULTILINE)
         health = run("health", "--url", url, "--token", token).stdout
         assert health.startswith("DEGRADED\n\nsale is down  (critical, since "), health

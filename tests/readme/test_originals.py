@@ -124,7 +124,8 @@ def test_each_microservice_is_redeployed_under_siege_without_a_failure_or_a_warn
 
 
 def test_the_page_has_no_other_commands():
-    commands = [line.split()[0:3] for block in extract.blocks(ORIGINALS) if block.language in ("sh", "console") for line in block.text.splitlines()]
+    rest = ORIGINALS.replace(section(ORIGINALS, "Self-healing"), "")  # that section has a test of its own
+    commands = [line.split()[0:3] for block in extract.blocks(rest) if block.language in ("sh", "console") for line in block.text.splitlines()]
     assert [words[0] for words in commands[:3]] == ["./run.sh", "siege", "kill"] and commands[3:] == [["crema", "drill", "scale"]]
 
 

@@ -98,7 +98,9 @@ TEST_CASE("order cost: on three nodes, it does not depend on the number of shard
 
 TEST_CASE("order cost: as five microservices and a gateway") {
   const auto order = shop(cafeteria(0, 1, true)).cost_of_order();
-  CHECK(order.commits <= 8);
+  // Two in each participant, one for the order and one for the drink. The participants' steps are deferred, so the customer center gets the
+  // order's events at three different times.
+  CHECK(order.commits <= 9);
   CHECK(order.writes <= 43.5);
 }
 

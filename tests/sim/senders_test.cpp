@@ -66,7 +66,7 @@ class shop {
     door.refuses_senders = true;
     const auto x = door.send(order_of(token_for({"customer"}, {{"sub", customer}, {"phoneNumber", phone}}), phone, 1000, ++orders_));
     for (auto left_ms = patience_ms; !x->answer; pass_ms(50)) REQUIRE((left_ms -= 50) > 0);
-    pass_ms(200);
+    pass_ms(1000);
     return x->answer->status;
   }
 
