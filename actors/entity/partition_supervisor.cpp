@@ -376,6 +376,7 @@ class partition_supervisor : public base_actor {
     // Register before the barrier. A later message without a receiver would not be delivered until the next start.
     shared_.directory.partition(guard_.where).set(caf::actor_cast<caf::actor>(this));
     suspension_ = shared_.directory.suspension.get();
+    shared_.entities.transactions.evict_all(guard_.where);  // an erasure may have changed their rows while no partition could evict them
     open_lane();
     sweep_after(sweep_every);
     return handle([this](delivery_ptr& d) { receive(std::move(d)); }, [this](handler_failed& m) { on_handler_failed(m); },

@@ -88,6 +88,8 @@ class transaction_manager {
   /// Drops those of the aggregates that belong to the lane from the cache. They are given by context and number. Returns false while one of
   /// them still has a lock.
   bool evict(const std::set<std::pair<std::uint16_t, std::uint64_t>>& aggregates, storage::lane where);
+  /// Drops all aggregates of the lane from the cache.
+  void evict_all(storage::lane where);
   /// Counts the calls of evict().
   std::uint64_t evictions() const noexcept { return evictions_; }
   /// Sets `committed`. `own` may be null. The lock must be loaded.

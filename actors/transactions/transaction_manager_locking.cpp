@@ -61,6 +61,12 @@ bool transaction_manager::evict(const std::set<std::pair<std::uint16_t, std::uin
   return std::ranges::none_of(locks_, [&](const auto& lock) { return is_among(lock.first); });
 }
 
+void transaction_manager::evict_all(storage::lane where) {
+  cache_.drop_if([&](const aggregate_lock& lock) {
+    return lock.subject.context == where.context && shared_.locations.lane_of(lock.subject) == where;
+  });
+}
+
 // A lock that is ending may have had another number. The caller destroys `replaced` once it has released the table.
 lock_ptr transaction_manager::find_or_make_lock(const storage::address& a, const aggregate_state& committed, lock_ptr& replaced) {
   if (const auto at = locks_.find(a); at != locks_.end()) {

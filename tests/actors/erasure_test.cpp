@@ -175,6 +175,22 @@ TEST_CASE("erasure: a person leaves records, rows, keys, views, timers and dead 
   CHECK(n.rows<card>("card").size() == 3);
 }
 
+TEST_CASE("erasure: given a context that is stopped during the erasure, then no cached state brings her back after its start") {
+  salon n(1);
+  const auto hers = n.enter("ingeborg@x", "nut allergy");
+  n.wait(2min, 1s);
+  REQUIRE_FALSE(n.first().ask("visit", hers, greet{}).refused);
+  n.wait(35s, 1s);  // her visit is passivated for the second time, and so is cached
+  REQUIRE(n.first().shared().transactions.find_lock({0, hers, {}}));
+  n.first().switch_context("visit", false);
+  n.begin("email=ingeborg@x");
+  n.finish();
+  n.first().switch_context("visit", true);
+  CHECK_FALSE(n.first().ask("visit", hers, greet{}).refused);
+  n.run_until_idle();
+  n.check_forgotten();
+}
+
 TEST_CASE("erasure: a command that arrives while her keyed aggregate is still locked creates a new one afterwards") {
   salon n(1);
   n.enter("ingeborg@x", "nut allergy");
